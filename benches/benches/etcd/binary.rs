@@ -2,23 +2,16 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use scenarios::stopwatch::Stopwatch;
 use serde_json::json;
-use servers::etcd::{Client, member};
+use servers::etcd::{Client, load, member};
 use synod_test::{TaskResult, Test, random};
-use tokio::sync::mpsc::{self, UnboundedReceiver};
-use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep, sleep_until};
 
 pub(super) const RATE: u32 = 50;
 const RUNS: u64 = 32;
-
-/// A late answer ends an outage too. With slow disks, an ordinary one can take half a second.
-const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Members that started at the same instant would tick together, and split more votes than real ones.
 const STAGGERED: &str =
@@ -29,42 +22,6 @@ const FAULT_AT: Duration = Duration::from_secs(8);
 
 /// Answers that were under way at the fault have come by then, and no election has ended yet.
 const SILENT_AT: Duration = Duration::from_millis(8_800);
-
-/// Writes to random members until the result is dropped. That gets the time of each answer.
-fn load(rate: u32) -> UnboundedReceiver<Instant> {
-    let (sender, answers) = mpsc::unbounded_channel();
-    spawn_local(async move {
-        while rate > 0 && !sender.is_closed() {
-            let (sender, client) =
-                (sender.clone(), Client { member: random() % 3, timeout: TIMEOUT });
-            spawn_local(async move {
-                if client.put(1).await.is_ok() {
-                    _ = sender.send(Instant::now());
-                }
-            });
-            sleep(Duration::from_secs(1) / rate).await;
-        }
-    });
-    answers
-}
-
-/// Virtual time over real time, with the boots and with the runs that a search repeats.
-pub(super) fn speed(rate: u32, folder: &Path) -> TaskResult<f64> {
-    let seconds = Arc::new(AtomicU32::new(0));
-    let counted = Arc::clone(&seconds);
-    let clients = async move |_| {
-        let _answers = load(rate);
-        loop {
-            sleep(Duration::from_secs(1)).await;
-            counted.fetch_add(1, Relaxed);
-        }
-    };
-
-    let watch = Stopwatch::start();
-    let test = Test::new().programs(3, member).nodes(1, clients).faults("none");
-    test.set("workload.until=20s").runs(1).keep_in(folder).try_run()?;
-    Ok(f64::from(seconds.load(Relaxed)) * 1e3 / watch.millis())
-}
 
 /// The longest time without an answer in each run, sorted. It is infinite if the run ends first.
 pub(super) fn outages(settings: &str, fault: &str, folder: &Path) -> TaskResult<Vec<f64>> {

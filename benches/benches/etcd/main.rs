@@ -1,6 +1,6 @@
-//! The binary of etcd under `synod-test`: how fast it is simulated, and whether the preset `etcd` has its outages.
+//! The binary of etcd under `synod-test`: whether the preset `etcd` has its outages.
 //!
-//! `cargo bench -p benches --bench etcd` needs `etcd` in the `PATH`. `-- speed` or `-- outages` runs only that part.
+//! `cargo bench -p benches --bench etcd` needs `etcd` in the `PATH`.
 
 mod binary;
 mod chart;
@@ -36,19 +36,7 @@ fn main() -> TaskResult<ExitCode> {
     }
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("etcd");
     _ = fs::remove_dir_all(&folder);
-    let only = env::args().skip(1).find(|word| !word.starts_with("--"));
-
-    if only.as_deref() != Some("outages") {
-        for rate in [0, 5] {
-            println!(
-                "{rate} writes a second: {:.1} times as fast as real time",
-                binary::speed(rate, &folder)?
-            );
-        }
-    }
-    if only.as_deref() != Some("speed") {
-        compare(&folder)?;
-    }
+    compare(&folder)?;
     Ok(ExitCode::SUCCESS)
 }
 

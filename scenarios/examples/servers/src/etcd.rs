@@ -3,13 +3,18 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use synod_test::{Program, TaskResult};
+use synod_test::{Program, TaskResult, random};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
-use tokio::time::timeout;
+use tokio::sync::mpsc::{self, UnboundedReceiver};
+use tokio::task::spawn_local;
+use tokio::time::{Instant, sleep, timeout};
 
 /// The gateway takes bytes in base64. Any four letters or digits are valid in that, and come back unchanged.
 const KEY: &str = "keys";
+
+/// A late answer ends an outage too. With slow disks, an ordinary one can take half a second.
+const TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The member that node `index` runs.
 pub fn member(index: usize) -> Program {
@@ -65,4 +70,22 @@ impl Client {
             None => Err("the connection ended early".into()),
         }
     }
+}
+
+/// Writes to random members until the result is dropped. That gets the time of each answer.
+pub fn load(rate: u32) -> UnboundedReceiver<Instant> {
+    let (sender, answers) = mpsc::unbounded_channel();
+    spawn_local(async move {
+        while rate > 0 && !sender.is_closed() {
+            let (sender, client) =
+                (sender.clone(), Client { member: random() % 3, timeout: TIMEOUT });
+            spawn_local(async move {
+                if client.put(1).await.is_ok() {
+                    _ = sender.send(Instant::now());
+                }
+            });
+            sleep(Duration::from_secs(1) / rate).await;
+        }
+    });
+    answers
 }

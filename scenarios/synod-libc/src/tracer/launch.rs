@@ -12,6 +12,7 @@ use libc::*;
 use super::affinity::Pinned;
 use super::child::Child;
 use super::facts::STACK_BYTES;
+use super::signals::bit;
 use super::thread::Process;
 use super::tracee::{SYSCALL, Stop, TICK, Tracee, result_of};
 use super::vdso::{CODE, PAGE, SCRATCH, VARIABLES, Vdso};
@@ -94,6 +95,12 @@ fn before_exec(parent: pid_t) -> io::Result<()> {
         for signal in 1..=64 {
             real::syscall(SYS_rt_sigaction, registers(&[signal, default.as_ptr() as usize, 0, 8]));
         }
+        // Until it is confined, only the stops of ptrace may come.
+        let blocked = !bit(SIGTRAP);
+        real::syscall(
+            SYS_rt_sigprocmask,
+            registers(&[SIG_SETMASK as usize, &raw const blocked as usize, 0, 8]),
+        );
         real::syscall(
             SYS_close_range,
             registers(&[3, u32::MAX as usize, CLOSE_RANGE_CLOEXEC as usize]),

@@ -125,15 +125,21 @@ impl Tracee {
         stop
     }
 
+    /// The death of the first thread is reported only after all others have been reaped, so it needs a wait for the whole
+    /// group. That makes Linux look at each thread, which the others can spare it.
+    const fn awaited(&self) -> pid_t {
+        if self.thread == self.process { -self.process } else { self.thread }
+    }
+
     /// Runs it until its next stop. It gets the signal at which it has stopped only if that is named here.
     pub(super) fn resume(&mut self, signal: c_int) -> Stop {
-        self.go(PTRACE_CONT, signal, -self.process)
+        self.go(PTRACE_CONT, signal, self.awaited())
     }
 
     /// Runs one instruction.
     pub(super) fn step(&mut self) -> Stop {
         loop {
-            match self.go(PTRACE_SINGLESTEP, 0, -self.process) {
+            match self.go(PTRACE_SINGLESTEP, 0, self.awaited()) {
                 Stop::Signal(TICK) => {}
                 stop => return stop,
             }

@@ -57,7 +57,7 @@ pub(crate) enum Tearing {
 pub(crate) enum FileSystem {
     /// None.
     Posix,
-    /// Those of ext4 and Btrfs with their default options.
+    /// Those of ext4 with its default options.
     Common,
 }
 

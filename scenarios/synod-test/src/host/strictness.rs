@@ -34,9 +34,7 @@ pub(crate) fn explain(case: &Counterexample) -> Option<String> {
 
     let alone = Guarantee::ALL.chunks(1).find(|guarantees| passes(Rules { guarantees, ..strict }));
     let rule = alone
-        .map_or("it gives none of the guarantees of ext4 and Btrfs beyond POSIX", |it| {
-            it[0].strict_rule()
-        });
+        .map_or("it gives none of the guarantees of ext4 beyond POSIX", |it| it[0].strict_rule());
     Some(depends(rule, COMMON))
 }
 

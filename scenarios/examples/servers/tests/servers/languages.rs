@@ -42,6 +42,13 @@ fn is_judged_rightly(server: &Program) {
 fn the_tutorial_has_this_server_and_this_client() {
     let client = include_str!("client.rs").split_once("\n\n").unwrap().1.replace("pub(crate) ", "");
     assert!(TUTORIAL.contains(STORE) && TUTORIAL.contains(&client));
+
+    let manifest = include_str!("../../../../../Cargo.toml");
+    let (_, rest) = manifest.split_once("[profile.tutorial.package]\n").unwrap();
+    assert!(
+        TUTORIAL.contains(rest.split("\n\n").next().unwrap()),
+        "the benchmark has another profile"
+    );
 }
 
 #[test]

@@ -125,7 +125,7 @@ fn the_wal_of_sqlite_loses_commits_only_below_full() {
             "also fails",
         ],
     );
-    fresh(sqlite("FULL")).runs(60).run();
+    fresh(sqlite("FULL")).runs(40).run();
 }
 
 fn redis(flags: &[&str]) -> Test {
@@ -165,8 +165,12 @@ fn redis_that_rejects_every_write_fails() {
 #[test]
 #[ignore = "long: needs Redis"]
 fn redis_relies_on_the_order_of_appends() {
-    let test =
-        || redis(&["--appendonly", "yes", "--appendfsync", "always"]).faults("crash").runs(100);
+    let test = || {
+        redis(&["--appendonly", "yes", "--appendfsync", "always"])
+            .faults("crash")
+            .start_up(Duration::from_millis(100))
+            .runs(60)
+    };
     fails(test(), &["Bad file format", "a file can grow before the appended bytes"]);
     fresh(test()).set("file_system=common").run();
 

@@ -7,7 +7,7 @@ use sim_core::digest::Digest;
 use sim_core::rng::Random as _;
 
 use super::image::{Change, DIRECTORY, Image, Inode};
-use super::rules::Rules;
+use super::rules::{Guarantee, Rules};
 use super::{MOST_QUOTED_BYTES, sectors, shown};
 use crate::host::config::Tearing;
 use crate::host::logs::LOSES;
@@ -43,6 +43,22 @@ fn take_with_earlier<'a>(
     synced
 }
 
+/// Takes the changes of names that `choose` takes. If they reach the disk in their order, all before those come too.
+fn take_names<'a>(
+    unsynced: &mut BTreeMap<Inode, Vec<&'a Change>>,
+    has_order: bool,
+    choose: impl FnOnce(&mut Vec<&'a Change>) -> Vec<&'a Change>,
+) -> Vec<&'a Change> {
+    let names = unsynced.entry(DIRECTORY).or_default();
+    if !has_order {
+        return choose(names);
+    }
+
+    let last = choose(&mut names.clone()).pop();
+    let place = last.and_then(|last| names.iter().position(|it| std::ptr::eq(*it, last)));
+    names.drain(..place.map_or(0, |place| place + 1)).collect()
+}
+
 impl Image {
     /// Applies what was synced, and some of the rest. Returns the losses in words.
     pub(super) fn survive(
@@ -51,13 +67,13 @@ impl Image {
         rules: &Rules,
         [seed, boot]: [u64; 2],
     ) -> Vec<String> {
-        let tearing = rules.tearing;
+        let (tearing, has_order) = (rules.tearing, rules.has(Guarantee::OrderedNames));
         let is_strict =
             changes.iter().any(|it| matches!(it, Change::SyncFile(_) | Change::SyncDirectory(_)));
         let mut losses = Vec::new();
-        for (inode, mut unsynced) in self.apply_synced(changes) {
+        for (inode, mut unsynced) in self.apply_synced(changes, has_order) {
             let seed = Digest::of(&(seed.wrapping_add(rules.draw), boot, inode));
-            if inode == DIRECTORY && is_strict && !rules.loses_all {
+            if inode == DIRECTORY && is_strict && !has_order && !rules.loses_all {
                 self.apply_one_directory(&mut unsynced, !seed);
                 if tearing != Tearing::Prefix {
                     self.apply_one_name(&mut unsynced, Digest::of(&seed));
@@ -81,7 +97,11 @@ impl Image {
     }
 
     /// Returns the other changes, by inode.
-    fn apply_synced<'a>(&mut self, changes: &'a [Change]) -> BTreeMap<Inode, Vec<&'a Change>> {
+    fn apply_synced<'a>(
+        &mut self,
+        changes: &'a [Change],
+        has_order: bool,
+    ) -> BTreeMap<Inode, Vec<&'a Change>> {
         let mut unsynced: BTreeMap<Inode, Vec<&Change>> = BTreeMap::new();
         for change in changes {
             // The inode of a lost file is not used again, since its writes may have survived.
@@ -93,12 +113,11 @@ impl Image {
                 Change::Sync(inode) => [take(DIRECTORY), take(*inode)].concat(),
                 Change::SyncFile(inode) => take(*inode),
                 Change::SyncDirectory(path) => {
-                    take_synced(unsynced.entry(DIRECTORY).or_default(), path)
+                    take_names(&mut unsynced, has_order, |names| take_synced(names, path))
                 }
-                Change::SyncName(name) => {
-                    let names = unsynced.entry(DIRECTORY).or_default();
+                Change::SyncName(name) => take_names(&mut unsynced, has_order, |names| {
                     take_with_earlier(names, |_, path| name.starts_with(path))
-                }
+                }),
                 Change::SyncBytes(..) | Change::Replace(_) | Change::WriteBack(_) => {
                     unreachable!("these have become plain syncs")
                 }

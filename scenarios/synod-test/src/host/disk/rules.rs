@@ -2,8 +2,8 @@
 
 use crate::host::config::{Config, FileSystem, Tearing};
 
-/// What common file systems of Linux do, although POSIX does not promise it. The first three are from Pillai and others,
-/// "All File Systems Are Not Created Equal" (OSDI 2014, sections 2.2 and 4.4).
+/// What common file systems of Linux do, although POSIX does not promise it. All but the last are those of ext4 in its
+/// ordered mode, by Pillai and others, "All File Systems Are Not Created Equal" (OSDI 2014, tables 1 and 3d).
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Guarantee {
     /// The sync of a file also makes its name durable, and those of the directories above it.
@@ -12,13 +12,20 @@ pub(crate) enum Guarantee {
     PrefixAppend,
     /// The data of a file reaches the disk before a rename by which it replaces another.
     SafeRename,
+    /// Names are created, renamed and removed in their order. Btrfs does not keep that.
+    OrderedNames,
     /// Linux writes back what has been dirty for half a minute.
     WriteBack,
 }
 
 impl Guarantee {
-    pub(crate) const ALL: &[Self] =
-        &[Self::SafeFileFlush, Self::PrefixAppend, Self::SafeRename, Self::WriteBack];
+    pub(crate) const ALL: &[Self] = &[
+        Self::SafeFileFlush,
+        Self::PrefixAppend,
+        Self::SafeRename,
+        Self::OrderedNames,
+        Self::WriteBack,
+    ];
 
     /// The rule of a disk that does not give it.
     pub(crate) const fn strict_rule(self) -> &'static str {
@@ -26,6 +33,9 @@ impl Guarantee {
             Self::SafeFileFlush => "the sync of a file does not make its name durable",
             Self::PrefixAppend => "a file can grow before the appended bytes reach the disk",
             Self::SafeRename => "a rename can reach the disk before the data of its file",
+            Self::OrderedNames => {
+                "the change of one name can overtake that of another, as on Btrfs"
+            }
             Self::WriteBack => "unsynced changes are never written back, however old they are",
         }
     }

@@ -61,7 +61,7 @@ const CONSTANTS: &[(&str, &str)] = &[
     ("/proc/sys/net/ipv4/ip_local_port_range", "49152\t65534\n"),
     ("/proc/sys/net/ipv4/tcp_fastopen", "1\n"),
     ("/proc/sys/vm/max_map_count", "65530\n"),
-    ("/proc/sys/vm/overcommit_memory", "0\n"),
+    ("/proc/sys/vm/overcommit_memory", "1\n"),
     ("/proc/sys/vm/swappiness", "60\n"),
     ("/sys/devices/system/cpu/kernel_max", "1\n"),
     ("/sys/devices/system/cpu/online", "0-1\n"),

@@ -79,6 +79,14 @@ fn a_replacing_rename_follows_its_data() {
 }
 
 #[test]
+fn names_change_in_their_order() {
+    let write = || ["data", "index"].into_iter().try_for_each(|name| fs::write(name, ""));
+    depends_on("can overtake that of another", || {
+        after_crash("1s", write, || Ok(fs::exists("data")? || !fs::exists("index")?))
+    });
+}
+
+#[test]
 fn only_old_changes_are_written_back() {
     let test = |at| after_crash(at, || fs::write("log", "one"), || Ok(fs::read("log")? == b"one"));
     depends_on("never written back", || test("36s"));
