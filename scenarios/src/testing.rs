@@ -301,7 +301,9 @@ impl Observer for Client<'_> {
     }
 
     fn is_stopped(&self) -> bool {
-        self.progress.report(|| "shrinking; the smallest case so far is saved".to_owned());
+        if self.shrinking.is_some() {
+            self.progress.report(|| "shrinking; the smallest case so far is saved".to_owned());
+        }
         self.is_bare || self.is_out_of_time() || self.is_out_of_work()
     }
 }
