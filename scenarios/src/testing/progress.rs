@@ -43,8 +43,8 @@ mod tests {
     fn a_line_comes_every_ten_seconds() {
         static LINES: Mutex<Vec<String>> = Mutex::new(Vec::new());
         let mut task = Task::new(&protocols::REGISTRY[0]);
-        (task.name, task.announce) =
-            ("store".to_owned(), |line| LINES.lock().unwrap().push(line.to_owned()));
+        task.name = "store".to_owned();
+        task.announce = |line| LINES.lock().unwrap().push(line.to_owned());
 
         let progress = Progress::new(&task);
         for second in [0, 9, 12, 21, 22] {

@@ -140,10 +140,10 @@ unsafe fn send_file(
     if os.status(from)?.kind != S_IFREG || os.flags(to)? & O_APPEND != 0 {
         return Err(Error::Errno(EINVAL));
     }
-    // SAFETY: it points to an offset.
     let start = if offset.is_null() {
         os.seek(from, SeekFrom::Current(0))?
     } else {
+        // SAFETY: it points to an offset.
         unsafe { offset.get() }?
     };
 

@@ -121,7 +121,7 @@ impl Thread {
                     return Err(Real);
                 }
                 (SYS_mincore, [start, length, pages, ..]) => {
-                    self.tell_resident([start, length, pages])?
+                    self.tell_resident([start, length, pages])?;
                 }
 
                 _ if let Some(result) = self.identify(number, arguments) => return result,

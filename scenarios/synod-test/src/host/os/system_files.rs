@@ -75,6 +75,7 @@ const CONSTANTS: &[(&str, &str)] = &[
     ("/sys/kernel/mm/transparent_hugepage/enabled", "always madvise [never]\n"),
 ];
 
+type Function = fn(&Thread) -> String;
 type Make = Box<dyn Fn(&Thread) -> String + Send + Sync>;
 
 /// All files by their paths.
@@ -85,7 +86,7 @@ static FILES: LazyLock<BTreeMap<String, Make>> = LazyLock::new(|| {
         add((*path).to_owned(), Box::new(|_| (*text).to_owned()));
     }
 
-    let made: [(&str, fn(&Thread) -> String); _] = [
+    let made: [(&str, Function); _] = [
         ("cpuinfo", |_| PROCESSORS.clone()),
         ("meminfo", Thread::memory_text),
         ("net/route", Thread::routes_text),
