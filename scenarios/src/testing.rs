@@ -130,11 +130,11 @@ impl Counterexample {
         (shrink::judged(again, std::slice::from_ref(&self.outcome.reason)), trace)
     }
 
-    /// Whether another run of it fails alike. That is of use after a change to the code under test, or to its host.
-    pub fn fails_again(&self) -> bool {
+    /// Runs it again, and returns the reason of whatever failure that has. That is of use after a change to its host.
+    pub fn run_again(&self) -> Option<String> {
         let expected = std::slice::from_ref(&self.outcome.reason);
         let again = guarded(self.point.simulation.as_ref(), self.outcome.seed);
-        shrink::Failure::of(&shrink::judged(again, expected)) == shrink::Failure::of(&self.outcome)
+        Some(shrink::Failure::of(&shrink::judged(again, expected))?.reason)
     }
 
     /// The steps of its trace that led to a safety violation, with the fields that each changed. `None` for another

@@ -84,7 +84,7 @@ pub(crate) fn search(
     warn_of_limits(&system);
     system.has_stalls =
         task.faults.as_ref().is_none_or(|words| words.iter().any(|word| word == "pause"));
-    system.watchdog = watchdog;
+    (system.watchdog, system.announce) = (watchdog, Some(task.announce));
     system.directory =
         std::env::current_dir().map_err(|error| format!("no working directory: {error}"))?;
     // A test that sets the number of its operations may count on it.

@@ -342,7 +342,7 @@ impl<'a> Base<'a> {
             self.first_of_test.is_some_and(|first| BLACKOUTS.contains(&turn.wrapping_sub(first)));
         is_early
             && Policy::of(self.point.entry).aims_at_disk
-            && self.stage(self.point.simulation.as_ref()).allows(FaultKind::Crash)
+            && self.stage(self.point.simulation.as_ref()).has_blackouts()
     }
 
     fn can_be_shortened(&self) -> bool {
@@ -394,7 +394,7 @@ impl<'a> Base<'a> {
         };
         let own = document["fault"].as_array().cloned().unwrap_or_default();
         let mut schedule = if is_blackout { stage.blackout() } else { stage.schedule(turn, dice) };
-        if is_blackout && !(self.is_set)(LOSES_ALL) {
+        if is_blackout && stage.allows(FaultKind::Crash) && !(self.is_set)(LOSES_ALL) {
             set(&mut document, LOSES_ALL, json!(true));
             drawn.push(LOSES_ALL.to_owned());
         }

@@ -63,8 +63,13 @@ impl Stage<'_> {
         Some(vec![fault(name), second])
     }
 
+    pub(super) fn has_blackouts(&self) -> bool {
+        self.allows(Kind::Crash) || self.draws(KILL)
+    }
+
     /// The schedule that finds the most common bug, an answer before its sync: all nodes lose their power right after some
     /// of the first acknowledged writes. Hosted code announces those as `learned`. Code without clients has none.
+    /// A test that draws kills and no power failures gets kills, which find what is only in memory.
     pub(super) fn blackout(&self) -> Vec<Json> {
         let ([start, span], down) = (self.window, time(part(self.timeout, 10)));
         let crash =
@@ -80,6 +85,10 @@ impl Stage<'_> {
         let mut last = crash();
         last["at"] = time(start + part(span, 4) * 3);
         faults.push(last);
+
+        for fault in faults.iter_mut().filter(|_| !self.allows(Kind::Crash)) {
+            fault["how"] = json!(KILL);
+        }
         faults
     }
 

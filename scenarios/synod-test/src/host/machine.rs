@@ -261,7 +261,14 @@ impl Machine {
     pub(super) fn receive(&self, from: NodeId, packet: Packet) {
         let mut state = self.lock();
         match packet {
-            Packet::Segment(segment) => state.tcp.receive(from, segment),
+            Packet::Segment(segment) => {
+                if let Some(port) = state.tcp.closed_to(from, &segment) {
+                    let seen = &mut *self.system().seen();
+                    let address = seen.loopback_listeners.get(&(state.id, port));
+                    seen.on_loopback = seen.on_loopback.or(address.map(|it| (state.id, *it)));
+                }
+                state.tcp.receive(from, segment);
+            }
             Packet::Datagram(datagram) => {
                 let refusal = datagram
                     .is_connected

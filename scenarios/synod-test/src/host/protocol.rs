@@ -27,6 +27,7 @@ use super::machine::{Machine, Output, Packet};
 use super::operations::Operations;
 use super::problem::{CALM, ENDED, Note, Tested};
 use super::runtime::{Input, Runtime};
+use super::supervisor::Cause;
 use super::system::{Node, System};
 use super::{span, tcp};
 use crate::story::{LOSES, RESETS};
@@ -196,6 +197,11 @@ impl Hosted {
     }
 
     fn indicate(&self, note: Note, ctx: &mut Context<'_, Self>) {
+        // A refused call returns an error to a closure. What that makes of it must not hide the refusal.
+        if matches!(self.machine.fate().end, Some((Cause::Unsupported, _))) {
+            return;
+        }
+
         let system = self.machine.system();
         if let Note::Record(value) = &note
             && ctx.config().has_calm_phase()

@@ -26,7 +26,10 @@ impl Stream<'_> {
         if let Err(error) = &result {
             let is_injected = self.with(|connection| connection.is_injected);
             self.0.inject(if is_injected { Injected::Reset } else { Injected::LostPeer });
-            tell(|| format!("cannot {verb} {}: {error}", self.peer()));
+            let is_refused = error.kind() == io::ErrorKind::ConnectionRefused;
+            let port =
+                || if is_refused { format!(" (port {})", self.1.peer_port) } else { String::new() };
+            tell(|| format!("cannot {verb} {}: {error}{}", self.peer(), port()));
         }
         result
     }

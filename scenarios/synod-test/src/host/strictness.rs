@@ -13,8 +13,16 @@ const COMMON: &str = r#".set("file_system=common")"#;
 
 /// What a failure says about that. It must follow a run of the case.
 pub(crate) fn explain(case: &Counterexample) -> Option<String> {
-    let strict = System::current().run().lossy_rules?;
-    let passes = |rules: Rules| passes_under(case, rules);
+    let system = System::current();
+    let strict = system.run().lossy_rules?;
+    let can_be_milder = strict.guarantees.is_empty() || strict.tearing == Tearing::Bytes;
+    if let Some(announce) =
+        system.announce.filter(|_| can_be_milder && system.programs().next().is_some())
+    {
+        announce("running the case under a milder disk, which takes up to some dozen runs");
+    }
+
+    let passes = |rules: Rules| failure_under(case, rules).is_none();
     let depends = |rule: &str, setting: &str| {
         format!(
             "This failure depends on a strict rule of the disk: {rule}. Without it, the case passes with each of {DRAWS} \
@@ -28,8 +36,13 @@ pub(crate) fn explain(case: &Counterexample) -> Option<String> {
     if !strict.guarantees.is_empty() {
         return None;
     }
-    if !passes(Rules { guarantees: Guarantee::ALL, ..strict }) {
-        return Some(format!("The case also fails with the milder disk of {COMMON}."));
+    if let Some(reason) = failure_under(case, Rules { guarantees: Guarantee::ALL, ..strict }) {
+        let how = if reason == case.outcome.reason {
+            String::new()
+        } else {
+            format!(", where it violates `{reason}`")
+        };
+        return Some(format!("The case also fails with the milder disk of {COMMON}{how}."));
     }
 
     let alone = Guarantee::ALL.chunks(1).find(|guarantees| passes(Rules { guarantees, ..strict }));
@@ -39,13 +52,13 @@ pub(crate) fn explain(case: &Counterexample) -> Option<String> {
 }
 
 /// The first draw is that of the case itself, and the second loses all that it may.
-fn passes_under(case: &Counterexample, rules: Rules) -> bool {
+fn failure_under(case: &Counterexample, rules: Rules) -> Option<String> {
     let system = System::current();
-    let passes = (0..DRAWS).all(|draw| {
+    let failure = (0..DRAWS).find_map(|draw| {
         let loses_all = if draw == 0 { rules.loses_all } else { draw == 1 && !rules.loses_all };
         system.seen().trial_rules = Some(Rules { loses_all, draw, ..rules });
-        !case.fails_again()
+        case.run_again()
     });
     system.seen().trial_rules = None;
-    passes
+    failure
 }

@@ -70,6 +70,8 @@ pub(crate) struct System {
     /// The real working directory.
     pub(crate) directory: PathBuf,
     pub(crate) watchdog: Arc<Watchdog>,
+    /// Tells the user what a slow test is doing.
+    pub(crate) announce: Option<fn(&str)>,
     /// Whether runs make the lines of a story.
     pub(crate) has_logs: AtomicBool,
     pub(super) work: Work,
@@ -131,7 +133,8 @@ pub(crate) struct Seen {
     /// The first error of an operation.
     pub(super) first_error: Option<String>,
     pub(super) real_files: RealFiles,
-    /// The first listener that only its own node can reach.
+    /// The listeners that only their own node can reach, by node and port, and the first that another host has dialled.
+    pub(super) loopback_listeners: BTreeMap<(NodeId, u16), SocketAddr>,
     pub(super) on_loopback: Option<(NodeId, SocketAddr)>,
     /// The first node that has woken another through memory, and that other.
     pub(super) sharing: Option<[NodeId; 2]>,

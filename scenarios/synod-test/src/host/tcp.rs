@@ -116,6 +116,12 @@ impl Tcp {
         Ok(port)
     }
 
+    /// The port that a segment dials, if its listener is for another host alone.
+    pub(super) fn closed_to(&self, from: NodeId, segment: &Segment) -> Option<u16> {
+        let port = segment.link.peer_port;
+        (segment.is_syn() && self.listeners.get(&port)?.only? != from).then_some(port)
+    }
+
     /// Whether a connection has this port, or has had it a short while ago.
     pub(super) fn is_port_held(&self, port: u16) -> bool {
         self.connections.iter().any(|(link, it)| link.port == port && it.holds_port(self.now))

@@ -46,7 +46,7 @@ fn a_missing_sync_is_found_shrunk_and_replayed() {
 fn a_kill_loses_statics_but_not_unsynced_files() {
     let test = |bug| test_of(store().env("BUG", bug)).faults("kill").runs(20);
     fails(
-        test("static").shrink_for(Duration::ZERO),
+        test("static").runs(5).shrink_for(Duration::ZERO),
         &["`linearizability` is violated", "kill {n0}"],
     );
     fresh(test("no-sync")).set(size("requests=10", "")).runs(size(3, 20)).run();

@@ -163,7 +163,11 @@ impl Socket {
                     .map_err(|_| self.in_use())?;
                 self.role = Role::Listener;
                 if let Some(me) = only {
-                    self.machine.system().seen().on_loopback.get_or_insert((me, self.local));
+                    self.machine
+                        .system()
+                        .seen()
+                        .loopback_listeners
+                        .insert((me, self.local.port()), self.local);
                 }
             }
             Role::Listener => {}

@@ -95,6 +95,20 @@ fn only_old_changes_are_written_back() {
 }
 
 #[test]
+fn another_failure_on_the_milder_disk_is_no_pass() {
+    let write = || fs::write("log", "one").and_then(|()| sync("log"));
+    let panics_if_kept = || {
+        assert!(!fs::exists("log")?, "it cannot read its log");
+        Ok(false)
+    };
+    let test = after_crash("1s", write, panics_if_kept).set("loses_all=true");
+    fails(
+        test,
+        &["`intact` is violated", "also fails with the milder disk", "violates `no panic`"],
+    );
+}
+
+#[test]
 fn overwrites_are_still_reordered() {
     let write = || {
         fs::write("table", [1; 2048])?;
