@@ -21,6 +21,7 @@ mod socket;
 mod sockets;
 mod users;
 mod system_files;
+mod walk;
 mod paths;
 mod files;
 mod mappings;
