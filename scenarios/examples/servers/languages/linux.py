@@ -151,6 +151,19 @@ def machine() -> None:
     print("watchdog", made, LIBC.timer_settime(timer, 0, times, None), LIBC.timer_delete(timer))
 
 
+def queries() -> None:
+    get_dumpable, get_io_priority = 3, 252
+    print("prctl", LIBC.prctl(get_dumpable, 0, 0, 0, 0), LIBC.personality(0xFFFFFFFF) >= 0)
+    print("clock", LIBC.adjtimex((ctypes.c_int64 * 32)()) >= 0, signal.setitimer(signal.ITIMER_PROF, 0))
+    print("scheduler", os.sched_rr_get_interval(0) >= 0, LIBC.syscall(get_io_priority, 1, 0) >= 0)
+
+    os.setresuid(-1, os.geteuid(), -1)
+    os.setregid(os.getgid(), -1)
+    with tempfile.TemporaryFile() as file:
+        os.fchown(file.fileno(), -1, os.getgid())
+        print("owner", os.fstat(file.fileno())[4:6] == (os.getresuid()[1], os.getresgid()[1]))
+
+
 async def event_loop() -> None:
     print("pair", [(end.getsockname(), end.getpeername()) for end in socket.socketpair()])
     server = await asyncio.start_server(lambda _, writer: writer.write(b"hello\n"), "127.0.0.1", 0)
@@ -165,4 +178,5 @@ masks()
 memory()
 named_sockets()
 machine()
+queries()
 asyncio.run(event_loop())
