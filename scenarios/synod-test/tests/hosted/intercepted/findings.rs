@@ -71,7 +71,11 @@ fn a_long_story_has_the_losses_of_each_crash() {
 fn with_two_bugs() -> Test {
     let node = async |_| {
         if fs::exists("booted")? {
-            record(if fs::read("cache")?.is_empty() { "the cache is empty" } else { "stale lock" });
+            record(if fs::read("cache")? != b"text" {
+                "the cache is damaged"
+            } else {
+                "stale lock"
+            });
         }
         fs::write("cache", "")?;
         fs::write("booted", "")?;
@@ -85,9 +89,12 @@ fn with_two_bugs() -> Test {
 fn a_search_goes_on_past_a_known_failure() {
     let test =
         || with_two_bugs().faults("crash kill").shrink_for(size(Duration::ZERO, Duration::MAX));
-    fails(test(), &["Found in run 2", "the cache is empty", ".known("]);
+    fails(
+        test().shrink_for(Duration::ZERO),
+        &["Found in run 2", "the cache is damaged", ".known("],
+    );
     // The first text is in the message, and the second only in the story.
-    for text in ["the cache is empty", "has lost unsynced writes to /cache"] {
+    for text in ["the cache is damaged", "has lost unsynced writes to /cache"] {
         fails(test().known(text), &["stale lock"]);
     }
 }
