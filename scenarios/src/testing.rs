@@ -177,6 +177,24 @@ pub fn search(task: &Task) -> Result<Found, String> {
     run(task).map_err(|error| Vec::from_iter(error.lines().filter(is_useful)).join("\n"))
 }
 
+/// Makes one run of a test without any fault. `changes` replace the settings with the same keys.
+///
+/// # Errors
+/// When a word is invalid.
+pub fn run_without_faults(task: &Task, changes: &[String]) -> Result<Outcome, String> {
+    let key = |word: &str| {
+        let path = word.split('=').next().unwrap_or_default();
+        path.rsplit('.').next().unwrap_or_default().to_owned()
+    };
+    let mut calm = Task::new(task.entry);
+    calm.settings.clone_from(&task.settings);
+    calm.settings.retain(|word| changes.iter().all(|change| key(change) != key(word)));
+    calm.settings.extend_from_slice(changes);
+
+    let (scenario, _) = words::read(&calm)?;
+    Ok(guarded(scenario.points[0].simulation.as_ref(), 0))
+}
+
 fn run(task: &Task) -> Result<Found, String> {
     let (scenario, kinds) = words::read(task)?;
     let words = task.faults.as_ref().map_or_else(|| "all".to_owned(), |words| words.join(" "));

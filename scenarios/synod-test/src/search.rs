@@ -102,7 +102,15 @@ pub(crate) fn search(
     task.settings.extend(system.programs().next().map(|_| "protocol.programs=true".to_owned()));
     let (system, _subscribed) = (Arc::new(system), logs::subscribe());
     system.install();
-    let found = testing::search(&task)?;
+    let mut found = testing::search(&task)?;
+    if found.counterexample.is_none() && found.difference.is_none() {
+        let stricter = host::roles::stricter_settings(&task)?;
+        if !stricter.is_empty() {
+            task.settings.extend(stricter);
+            system.seen().evidence = Default::default();
+            found = testing::search(&task)?;
+        }
+    }
     let fatal = system.seen().fatal.clone();
     if let Some(reason) = fatal {
         return Err(reason);

@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::time::Duration;
 
-#[derive(Clone, Copy, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("x-hosted" = true))]
 pub(crate) struct Config {
@@ -35,6 +35,14 @@ pub(crate) struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) start_up: Option<Duration>,
+    /// Whether each node serves the clients that ask it, so that none is a follower or a standby.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) all_serve: Option<bool>,
+    /// The numbers of the nodes that may exit with success.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) may_exit: Option<Vec<u32>>,
     /// Whether some node executes a program.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -72,6 +80,8 @@ impl Default for Config {
             split_writes: true,
             calm_phase: true,
             start_up: None,
+            all_serve: None,
+            may_exit: None,
             programs: None,
         }
     }

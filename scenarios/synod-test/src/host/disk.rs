@@ -130,8 +130,8 @@ pub(crate) struct Disk {
 impl Disk {
     pub(super) fn new(config: Config, seed: u64) -> Self {
         Self {
-            config,
             rules: Rules::of(&config),
+            config,
             random: draw(Digest::of(&(seed, "disk"))),
             wall_clock: Time::ZERO,
             syncs_all_names: false,
@@ -204,7 +204,7 @@ impl Disk {
     /// Takes the disk from a process that has ended. Its threads are left with a copy, which nobody else sees.
     pub(super) fn detach(&mut self) -> Self {
         self.collect_all_stores();
-        let copy = Self { image: self.image.clone(), ..Self::new(self.config, 0) };
+        let copy = Self { image: self.image.clone(), ..Self::new(self.config.clone(), 0) };
         self.waiting.clear();
         self.mirrors.clear();
         if !self.config.stale_pages {

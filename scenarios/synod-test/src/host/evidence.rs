@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 
 use scenarios::testing::Found;
+use sim_core::id::NodeId;
+use sim_core::time::Time;
 
 use super::operations::LONGEST_CALM;
 use super::supervisor::Injected;
@@ -47,6 +49,8 @@ pub(crate) struct Evidence {
     unrecovered: Occurrences,
     doubted: Occurrences,
     unsettled: Occurrences,
+    /// The latest time at which each node has exited with success.
+    pub(super) exits: BTreeMap<NodeId, Time>,
 }
 
 /// In how many runs something happened, and the first of them in words.
@@ -86,6 +90,11 @@ pub(crate) fn add_run() {
         *evidence.injected.entry(error).or_default() += 1;
     }
 
+    for (node, time) in run.exits {
+        let latest = evidence.exits.entry(node).or_insert(time);
+        *latest = time.max(*latest);
+    }
+
     let mut doubts = run.members.doubts(&system).into_iter();
     evidence.doubted.add(doubts.find(|(node, _)| run.sound.contains(*node)).map(|it| it.1));
     evidence.unrecovered.add(run.unrecovered);
@@ -93,6 +102,10 @@ pub(crate) fn add_run() {
 }
 
 impl Evidence {
+    pub(super) const fn has_doubted_a_node(&self) -> bool {
+        self.doubted.runs > 0
+    }
+
     fn warnings(&self, runs: u64, system: &System) -> Vec<String> {
         let calm = system.timescale() * LONGEST_CALM;
         let Counts { succeeded, failed, hung, .. } = self.counts;
@@ -107,14 +120,15 @@ impl Evidence {
             self.doubted.warning(
                 runs,
                 "a node did not serve after the last fault",
-                "That is right for a follower or a standby. Otherwise let each client keep to one node, so that `recovers` fails",
+                "That is right for a follower or a standby. Otherwise set all_serve=true",
             ),
             self.unsettled.warning(
                 runs,
                 "the run ended before a check was decided",
                 "Make the runs longer, as with .set(\"duration=5m\")",
             ),
-            (succeeded * 2 < all).then(|| format!("only {succeeded} of {all} operations succeeded")),
+            (succeeded * 2 < all)
+                .then(|| format!("only {succeeded} of {all} operations succeeded")),
         ];
         warnings.into_iter().flatten().collect()
     }

@@ -117,7 +117,7 @@ impl State {
             random: draw(life),
             outputs: Vec::new(),
             inboxes: BTreeMap::new(),
-            tcp: Tcp::new(config, id, life),
+            tcp: Tcp::new(config.clone(), id, life),
             udp: Udp::default(),
             disk: Disk::new(config, life),
         }
@@ -150,7 +150,7 @@ impl fmt::Debug for Machine {
 impl Machine {
     /// `life` is drawn for each process.
     pub(super) fn new(config: Config, id: NodeId, life: u64) -> Self {
-        let (system, state) = (System::current(), Mutex::new(State::new(config, id, life)));
+        let (system, state) = (System::current(), Mutex::new(State::new(config.clone(), id, life)));
         Self(Arc::new(Shared {
             label: system.label(id),
             system,
@@ -164,7 +164,7 @@ impl Machine {
     /// The same machine for its next process.
     pub(super) fn successor(&self, life: u64) -> Self {
         let mut state = self.lock();
-        let next = Self::new(self.0.config, state.id, life);
+        let next = Self::new(self.0.config.clone(), state.id, life);
         next.lock().tcp = state.tcp.detach();
         next.lock().disk = state.disk.detach();
         next
@@ -227,7 +227,7 @@ impl Machine {
 
     /// Frees its files and buffers.
     pub(super) fn clear(&self) {
-        let empty = State::new(self.0.config, self.lock().id, 0);
+        let empty = State::new(self.0.config.clone(), self.lock().id, 0);
         // The destructor of a message may need the lock.
         let _old = std::mem::replace(&mut *self.lock(), empty);
     }

@@ -5,7 +5,7 @@
 //! clients either get an answer or go on to the next node. So a node is suspected only in two cases:
 //!
 //! - An operation fails, and the node has sent nothing to any client since the last fault.
-//! - It does not serve, while two other nodes do.
+//! - It does not serve, while two other nodes do, or while [all nodes](super::roles) are known to be servers.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,6 +24,8 @@ pub(super) struct Contacts {
     /// Those of them that it asked over TCP. A datagram or a message may need no answer.
     pub(super) dialled: BTreeSet<NodeId>,
     pub(super) answered: BTreeSet<NodeId>,
+    /// Earlier answers may have been rejections.
+    pub(super) last_answer: Option<NodeId>,
 }
 
 /// The operations that have asked a node in vain.
@@ -45,7 +47,12 @@ struct Member {
 pub(super) struct Members {
     /// When the calm phase began, in a test that must recover.
     pub(super) calm_since: Option<Time>,
+    pub(super) must_all_serve: bool,
     all: BTreeMap<NodeId, Member>,
+    /// The nodes that have served at any time of the run, with the latest last.
+    servers: Vec<NodeId>,
+    /// Whether one of them has served again after another. A single change of the leader does not look like that.
+    pub(super) have_served_together: bool,
 }
 
 impl Members {
@@ -61,6 +68,9 @@ impl Members {
         contacts: &Contacts,
         error: Option<&str>,
     ) {
+        if let Some(node) = contacts.last_answer.filter(|_| error.is_none()) {
+            self.note_server(node);
+        }
         if self.calm_since.is_none_or(|since| began < since) {
             return;
         }
@@ -80,6 +90,14 @@ impl Members {
         }
     }
 
+    fn note_server(&mut self, node: NodeId) {
+        if self.servers.last() != Some(&node) {
+            self.have_served_together |= self.servers.contains(&node);
+            self.servers.retain(|it| *it != node);
+            self.servers.push(node);
+        }
+    }
+
     /// The nodes that were asked in vain, and have never served.
     fn idle(&self) -> impl Iterator<Item = (NodeId, &Member, &Misses)> {
         let idle = self.all.iter().filter(|(_, member)| member.last_served.is_none());
@@ -94,9 +112,14 @@ impl Members {
         let mut suspects = BTreeMap::new();
         for (node, member, misses) in self.idle() {
             let has_failed = misses.failure.as_ref().is_some_and(|(at, _)| is_recent(*at));
-            if has_failed && !member.has_answered || is_recent(misses.last) && serving >= 2 {
-                suspects
-                    .insert(node, (misses.first, describe(&system.label(node), member, misses)));
+            let is_certain =
+                has_failed && !member.has_answered || is_recent(misses.last) && serving >= 2;
+            if is_certain || is_recent(misses.last) && self.must_all_serve {
+                let mut why = describe(&system.label(node), member, misses);
+                if !is_certain {
+                    why += " (if it is a follower or a standby, set all_serve=false)";
+                }
+                suspects.insert(node, (misses.first, why));
             }
         }
         suspects

@@ -7,6 +7,7 @@ pub(crate) mod stream;
 pub(crate) mod supervisor;
 mod duties;
 mod members;
+pub(crate) mod roles;
 mod operations;
 pub(crate) mod read_back;
 pub(crate) mod evidence;

@@ -103,6 +103,7 @@ impl Operations {
     pub(super) fn note_received(&mut self, node: NodeId, packet: &Packet) {
         if packet.has_data() {
             self.contacts.answered.insert(node);
+            self.contacts.last_answer = Some(node);
             System::current().run().members.note_answer(node);
         }
     }
@@ -121,6 +122,7 @@ impl Operations {
         let system = System::current();
         self.calm_since = Some(since);
         system.run().members.calm_since = system.must_recover.then_some(since);
+        system.run().members.must_all_serve = ctx.config().all_serve == Some(true);
 
         let why = "a client has had no time for an operation".to_owned();
         Duty::Succeed.owe(ctx.me(), since, why, ctx);

@@ -284,7 +284,7 @@ impl Protocol for Hosted {
 
     fn boot(stored: &[Stored<Receipt>], ctx: &mut Context<'_, Self>) -> Self {
         let (id, seed) = (ctx.me(), ctx.extras().seed());
-        let machine = Machine::new(*ctx.config(), id, ctx.random().next_u64());
+        let machine = Machine::new(ctx.config().clone(), id, ctx.random().next_u64());
         machine.system().run().seed = seed;
 
         let rules = machine.system().seen().trial_rules.unwrap_or_else(|| Rules::of(ctx.config()));

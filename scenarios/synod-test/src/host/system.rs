@@ -105,6 +105,8 @@ pub(super) struct Run {
     /// The hosts that have dialled another, and those that another has dialled.
     pub(super) diallers: NodeSet,
     pub(super) dialled: NodeSet,
+    /// When each node last exited with success.
+    pub(super) exits: BTreeMap<NodeId, Time>,
     /// Since when a node has been ending itself, until it has stayed up again.
     pub(super) unsteady: BTreeMap<NodeId, Time>,
     pub(super) members: Members,

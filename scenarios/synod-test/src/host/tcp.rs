@@ -98,7 +98,7 @@ impl Tcp {
             connection.close(true);
             self.active.insert(*link);
         }
-        std::mem::replace(self, Self::new(self.config, self.me, 0))
+        std::mem::replace(self, Self::new(self.config.clone(), self.me, 0))
     }
 
     pub(super) fn ephemeral_port(&mut self) -> u16 {

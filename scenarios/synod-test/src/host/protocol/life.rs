@@ -91,6 +91,7 @@ impl Hosted {
         self.end_process(ctx);
         if cause == Cause::Success {
             self.exit = Some(sentence.clone());
+            system.run().exits.insert(ctx.me(), ctx.elapsed());
             system.seen().first_exit.get_or_insert(sentence);
             return self.review_exit(ctx);
         }
@@ -102,15 +103,21 @@ impl Hosted {
         ctx.set_timer(Timer::Restart, Duration::from_nanos(system.timescale().as_nanos() / 10));
     }
 
-    /// A node that has exited with success owes a process, unless it was a job: it has dialled others, and nobody it.
+    /// A node that has exited with success owes a process, unless it is a job. Until the [roles](crate::host::roles) are
+    /// known, that is one which has dialled others, and nobody it.
     pub(super) fn review_exit(&self, ctx: &mut Context<'_, Self>) {
         let Some(sentence) = &self.exit else { return };
         let run = self.machine.system().run();
-        let is_job = run.diallers.contains(ctx.me()) && !run.dialled.contains(ctx.me());
+        let is_job = match &ctx.config().may_exit {
+            Some(jobs) => jobs.contains(&ctx.me().0),
+            None => run.diallers.contains(ctx.me()) && !run.dialled.contains(ctx.me()),
+        };
         drop(run);
 
         if !is_job {
-            self.owe(Duty::Run, &format!("does not run: {sentence}"), ctx);
+            let why =
+                format!("does not run: {sentence} (if it is a job, set may_exit=[{}])", ctx.me().0);
+            self.owe(Duty::Run, &why, ctx);
         }
     }
 

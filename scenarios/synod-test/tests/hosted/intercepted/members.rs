@@ -102,14 +102,62 @@ fn a_node_that_exits_fails_even_if_nobody_asks_it() {
     fails(test, &["`recovery` is violated", "n2 does not run", "called `exit(0)`"]);
 }
 
+async fn finish() -> TaskResult {
+    ask(0).await?;
+    std::process::exit(0)
+}
+
 #[test]
 fn a_job_may_exit() {
-    let job = async || {
-        ask(0).await?;
-        std::process::exit(0)
+    let job = async |_| {
+        sleep(Duration::from_millis(700)).await;
+        finish().await
     };
-    let passed = with_third(job).clients(1, async |_| ask(0).await).runs(1).try_run().unwrap();
-    assert!(passed.warnings[0].starts_with("n2 called `exit(0)`"), "{:?}", passed.warnings);
+    let test = unshrunk().nodes(1, async |_| answer(b'y').await).nodes(1, job).recovers();
+    let test = test.clients(1, async |_| ask(0).await).faults("kill=n1 at=500ms for=100ms");
+    let passed = test.runs(1).try_run().unwrap();
+    assert!(passed.warnings[0].starts_with("n1 called `exit(0)`"), "{:?}", passed.warnings);
+}
+
+#[test]
+fn a_worker_that_exits_only_after_a_fault_is_no_job() {
+    let worker = || with_third(finish).clients(1, async |_| ask(0).await).runs(1);
+    fails(worker(), &["n2 does not run", "called `exit(0)`", "set may_exit=[2]"]);
+    worker().set("may_exit=[2]").run();
+}
+
+/// Of `count` nodes only the first serves after a kill of the others, which then do this.
+fn with_one_left(count: usize, later: fn() -> Option<u8>) -> Test {
+    let other =
+        async move |_| match std::fs::File::create_new("lock").map_or(later(), |_| Some(b'y')) {
+            Some(letter) => answer(letter).await,
+            None => Ok(()),
+        };
+    let test = unshrunk().nodes(1, async |_| answer(b'y').await).nodes(count - 1, other);
+    let kills = ["kill=n1 at=1ms for=100ms", "kill=n2 at=1ms for=100ms"];
+    test.faults(&kills[..count - 1].join(" ")).set("requests=10").recovers().runs(2)
+}
+
+#[test]
+fn a_member_that_serves_without_faults_is_no_follower() {
+    let of_two = || with_one_left(2, || Some(b'n')).clients(2, async |op| ask(op.below(2)).await);
+    fails(of_two(), &["n1 serves none of the clients that ask it: rejected", "all_serve=false"]);
+    of_two().set("all_serve=false").run();
+
+    fails(with_one_left(3, || Some(b'n')).clients(2, ask_any), &["serves none of the clients"]);
+    let either = async |op: Op| {
+        let first = op.below(2);
+        if ask(first).await.is_ok() { Ok(()) } else { ask(1 - first).await }
+    };
+    fails(with_one_left(2, || None).clients(2, either), &["n1 answers none of the clients"]);
+}
+
+#[test]
+fn a_test_can_demand_service_of_a_node_that_never_gave_any() {
+    let test =
+        unshrunk().nodes(1, async |_| answer(b'y').await).nodes(2, async |_| answer(b'n').await);
+    let test = test.clients(2, ask_any).faults("none").recovers().set("all_serve=true requests=20");
+    fails(test.runs(1), &["serves none of the clients that ask it: rejected"]);
 }
 
 #[test]
