@@ -21,6 +21,7 @@ CRATES = {
     "reports/records": ["src"],
     "scenarios": ["src", "catalog", "mechanisms"],
     "scenarios/programs": ["src", "go", "js", "python"],
+    "scenarios/synod-tracer": ["src"],
     "scenarios/synod-libc": ["src"],
     "scenarios/synod-test": ["src"],
 }

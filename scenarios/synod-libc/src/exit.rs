@@ -3,16 +3,13 @@
 use std::ffi::c_int;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::current::{outside, simulate};
-use crate::os::Ending;
-use crate::real::{self, real};
-use crate::signals;
-use crate::wrappers::Pointer;
+use synod_tracer::for_overrides::{Pointer, outside, report_pending, simulate, zeroed_statics};
+use synod_tracer::{Ending, real};
 
 #[unsafe(no_mangle)]
 extern "C" fn abort() -> ! {
     simulate("abort", |os| os.exit(Ending::Signal(libc::SIGABRT)));
-    signals::report_pending();
+    report_pending();
     // SAFETY: that is its type.
     outside(|| unsafe { real!(abort: unsafe extern "C" fn() -> !).expect("glibc has it")() })
 }
@@ -59,7 +56,7 @@ fn let_others_exit() {
         let own = libc::__errno_location().addr();
         let is_claim = |address: &usize| (*address as *const usize).read_volatile() == own;
         let found = match CLAIM.load(Ordering::Relaxed) {
-            0 => real::zeroed_statics().step_by(size_of::<usize>()).find(is_claim),
+            0 => zeroed_statics().step_by(size_of::<usize>()).find(is_claim),
             known => Some(known).filter(is_claim),
         };
         if let Some(address) = found {

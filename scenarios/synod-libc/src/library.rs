@@ -6,13 +6,8 @@ use std::os::unix::ffi::OsStringExt as _;
 use std::{mem, ptr};
 
 use libc::*;
-
-use crate::argument::{self, Argument};
-use crate::calls::call;
-use crate::current::{errno, simulate};
-use crate::os::{Clock, Error, Os, Result};
-use crate::real::real;
-use crate::wrappers::{Pointer, registers};
+use synod_tracer::for_overrides::{Argument, Pointer, call, errno, registers, simulate};
+use synod_tracer::{Clock, Error, Os, Result, can_trap, for_overrides, real};
 
 /// Defines functions by what they do in a simulation, and by what they return for an error.
 macro_rules! functions {
@@ -56,7 +51,7 @@ functions! {
         if out.is_null() { Ok(now) } else { argument(out).put(now).map(|()| now) }
     };
     timespec_get(out: Pointer, base: c_int) -> c_int, else 0, |os| {
-        argument(out).put(argument::timespec(os.now(Clock::Wall))).map(|()| base)
+        argument(out).put(for_overrides::timespec(os.now(Clock::Wall))).map(|()| base)
     };
     sched_getaffinity(process: pid_t, size: usize, set: Pointer) -> c_int, else -1, |os| {
         call(os, SYS_sched_getaffinity, registers(&[0, size, set as usize])).map(|_| 0)
@@ -78,7 +73,7 @@ functions! {
     };
 
     poll(all: Pointer, count: usize, millis: c_int) -> c_int, else -1, |os| {
-        let timeout = Argument::own(millis as usize).millis().map(argument::timespec);
+        let timeout = Argument::own(millis as usize).millis().map(for_overrides::timespec);
         let timeout = timeout.as_ref().map_or(ptr::null(), ptr::from_ref);
         Ok(call(os, SYS_ppoll, registers(&[all as usize, count, timeout as usize]))? as c_int)
     };
@@ -99,7 +94,7 @@ functions! {
         Ok(if out.is_null() { strdup(path.as_ptr()) } else { strcpy(out.cast(), path.as_ptr()) }.cast())
     };
     sendfile, sendfile64(to: c_int, from: c_int, offset: Pointer, count: usize) -> isize, else -1, |os| {
-        Ok(call(os, crate::calls::SYS_sendfile, registers(&[to as usize, from as usize, offset as usize, count]))? as isize)
+        Ok(call(os, for_overrides::SYS_sendfile, registers(&[to as usize, from as usize, offset as usize, count]))? as isize)
     };
     opendir(path: Pointer) -> Pointer, else NULL, needs_trap;
     fdopendir(fd: c_int) -> Pointer, else NULL, needs_trap;
@@ -123,7 +118,7 @@ fn new_process<T>(_: &dyn Os) -> Result<T> {
 }
 
 fn needs_trap<T>(_: &dyn Os) -> Result<T> {
-    if crate::trap::can_trap() {
+    if can_trap() {
         return Err(Error::Real);
     }
     Err(Error::Refused("which is simulated only on x86-64 with Linux 5.11 or later".to_owned()))

@@ -5,19 +5,8 @@
 //! any other, so `open`, `fcntl`, `ioctl` and `syscall` are defined with their longest lists.
 
 use libc::*;
-
-use crate::calls::{intercept, name};
-use crate::current::outside;
-use crate::real::{self, real};
-
-pub(crate) type Pointer = *mut c_void;
-
-/// The arguments of a call, followed by zeros.
-pub(crate) fn registers(given: &[usize]) -> [usize; 6] {
-    let mut all = [0; 6];
-    all[..given.len()].copy_from_slice(given);
-    all
-}
+use synod_tracer::for_overrides::{self, Pointer, intercept, name, outside, registers};
+use synod_tracer::real;
 
 macro_rules! wrappers {
     ($($($name:ident),+ ($($parameters:tt)*) -> $result:ty = $number:ident $values:tt;)*) => {
@@ -38,7 +27,7 @@ macro_rules! wrappers {
                 outside(|| match real!($name: unsafe extern "C" fn($($type),*) -> $result) {
                     Some(function) => function($($parameter),*),
                     // An older glibc lacks some of them.
-                    None => real::syscall($number, registers) as $result,
+                    None => for_overrides::syscall($number, registers) as $result,
                 })
             }
         }
@@ -152,6 +141,6 @@ unsafe extern "C" fn syscall(
     // SAFETY: the caller answers for the arguments.
     unsafe {
         intercept(name(number), number, registers)
-            .unwrap_or_else(|| outside(|| real::syscall(number, registers)))
+            .unwrap_or_else(|| outside(|| for_overrides::syscall(number, registers)))
     }
 }

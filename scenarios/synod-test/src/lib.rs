@@ -66,6 +66,10 @@ mod closures;
 #[cfg(feature = "tokio")]
 mod search;
 
+// Nothing names its functions, which take the place of those of libc.
+#[cfg(feature = "tokio")]
+use synod_libc as _;
+
 #[cfg(feature = "tokio")]
 pub use host::{Op, TaskResult};
 #[cfg(feature = "tokio")]

@@ -4,8 +4,8 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
-use synod_libc::libc::{EPOLLIN, EPOLLOUT};
-use synod_libc::{Clock, Schedule};
+use synod_tracer::libc::{EPOLLIN, EPOLLOUT};
+use synod_tracer::{Clock, Schedule};
 
 use crate::host::lock;
 use crate::host::machine::{wait, wake};

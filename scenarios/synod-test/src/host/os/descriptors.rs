@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use synod_libc::Error::{Errno, Real, Refused};
-use synod_libc::libc::*;
-use synod_libc::{
+use synod_tracer::Error::{Errno, Real, Refused};
+use synod_tracer::libc::*;
+use synod_tracer::{
     Clock, Descriptors, Error, FIRST_FD, Fd, Files as _, MOST_DESCRIPTORS, Result, Schedule,
     Sockets as _, Threads as _,
 };

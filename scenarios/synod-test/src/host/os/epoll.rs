@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 
-use synod_libc::Error::Errno;
-use synod_libc::libc::{EEXIST, ENOENT, EPOLLERR, EPOLLET, EPOLLHUP, EPOLLONESHOT, epoll_event};
-use synod_libc::{Fd, Result};
+use synod_tracer::Error::Errno;
+use synod_tracer::libc::{EEXIST, ENOENT, EPOLLERR, EPOLLET, EPOLLHUP, EPOLLONESHOT, epoll_event};
+use synod_tracer::{Fd, Result};
 
 use super::descriptors::Description;
 use crate::host::lock;

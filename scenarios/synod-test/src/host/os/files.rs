@@ -14,9 +14,9 @@ use std::time::Duration;
 use sim_core::digest::Digest;
 use sim_core::message::DiskMark;
 use sim_core::time::Time;
-use synod_libc::Error::Errno;
-use synod_libc::libc::*;
-use synod_libc::{At, Descriptors as _, Fd, Files, RangeLock, Result, Status};
+use synod_tracer::Error::Errno;
+use synod_tracer::libc::*;
+use synod_tracer::{At, Descriptors as _, Fd, Files, RangeLock, Result, Status};
 
 use super::descriptors::Kind;
 use super::locks::{Family, Held};

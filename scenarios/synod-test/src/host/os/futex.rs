@@ -8,9 +8,9 @@ use std::sync::{Mutex, MutexGuard};
 use std::task::{Poll, Waker};
 use std::time::Duration;
 
-use synod_libc::Error::Errno;
-use synod_libc::libc::EAGAIN;
-use synod_libc::{Futex, Result};
+use synod_tracer::Error::Errno;
+use synod_tracer::libc::EAGAIN;
+use synod_tracer::{Futex, Result};
 
 use super::process::OUTSIDE_LOCK_TIME;
 use super::threads::Thread;

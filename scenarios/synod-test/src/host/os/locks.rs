@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
-use synod_libc::Error::Errno;
-use synod_libc::libc::{EINVAL, F_UNLCK, F_WRLCK};
-use synod_libc::{Fd, RangeLock, Result};
+use synod_tracer::Error::Errno;
+use synod_tracer::libc::{EINVAL, F_UNLCK, F_WRLCK};
+use synod_tracer::{Fd, RangeLock, Result};
 
 use super::descriptors::Kind;
 use super::threads::Thread;

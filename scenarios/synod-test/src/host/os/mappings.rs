@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::MetadataExt as _;
 
-use synod_libc::{Fd, Mapping, Result, data_from, memory_file};
+use synod_tracer::{Fd, Mapping, Result, data_from, memory_file};
 
 use super::threads::Thread;
 use crate::host::disk::Inode;
@@ -63,7 +63,7 @@ impl Thread {
 mod tests {
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
-    use synod_libc::Mapping;
+    use synod_tracer::Mapping;
 
     proptest! {
         #![proptest_config(ProptestConfig { cases: 64, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]

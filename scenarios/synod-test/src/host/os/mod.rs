@@ -38,7 +38,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use synod_libc::enter;
+use synod_tracer::enter;
 use tokio::runtime::{Builder, LocalOptions};
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 
@@ -67,7 +67,7 @@ struct Threaded {
 pub(super) fn boot(machine: &Machine, seed: u64) -> Box<dyn Runtime> {
     // The first runtime of a program opens the pipe for signals, which all later ones share. No node may own that.
     static FIRST_RUNTIME: std::sync::Once = std::sync::Once::new();
-    let can_trap = synod_libc::can_trap();
+    let can_trap = synod_tracer::can_trap();
     FIRST_RUNTIME.call_once(|| {
         drop(Builder::new_current_thread().enable_all().build());
         if !can_trap {

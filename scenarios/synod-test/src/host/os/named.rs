@@ -9,9 +9,9 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Waker};
 
-use synod_libc::Error::{Errno, Refused};
-use synod_libc::libc::*;
-use synod_libc::{At, Fd, Result};
+use synod_tracer::Error::{Errno, Refused};
+use synod_tracer::libc::*;
+use synod_tracer::{At, Fd, Result};
 
 use super::descriptors::{Description, Kind};
 use super::pipes::End;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sim_core::time::Duration as Span;
-use synod_libc::Error::{Errno, Refused};
-use synod_libc::libc::*;
-use synod_libc::{Error, Result};
+use synod_tracer::Error::{Errno, Refused};
+use synod_tracer::libc::*;
+use synod_tracer::{Error, Result};
 
 use crate::host::tcp::{self, Keepalive};
 use crate::host::udp::BUFFER_BYTES;

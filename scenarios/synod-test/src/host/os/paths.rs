@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use sim_core::time::Time;
-use synod_libc::Error::{Errno, Refused};
-use synod_libc::libc::*;
-use synod_libc::{Result, Status, memory_file};
+use synod_tracer::Error::{Errno, Refused};
+use synod_tracer::libc::*;
+use synod_tracer::{Result, Status, memory_file};
 
 use super::system_files::is_described;
 use super::threads::Thread;

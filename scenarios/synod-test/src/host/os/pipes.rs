@@ -4,9 +4,9 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
-use synod_libc::Error::Errno;
-use synod_libc::Result;
-use synod_libc::libc::*;
+use synod_tracer::Error::Errno;
+use synod_tracer::Result;
+use synod_tracer::libc::*;
 
 use super::named::Naming;
 use super::options::Options;

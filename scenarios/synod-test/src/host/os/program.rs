@@ -5,9 +5,9 @@ use std::sync::Mutex;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use synod_libc::Error::Errno;
-use synod_libc::libc::*;
-use synod_libc::{At, Clock, Descriptors as _, Ending, Fd, Programs, Result};
+use synod_tracer::Error::Errno;
+use synod_tracer::libc::*;
+use synod_tracer::{At, Clock, Descriptors as _, Ending, Fd, Programs, Result};
 
 use super::console::Console;
 use super::futex::Futexes;

@@ -2,14 +2,14 @@
 
 use std::backtrace::Backtrace;
 
-use synod_libc::Os;
-use synod_libc::libc::*;
+use synod_tracer::Os;
+use synod_tracer::libc::*;
 
 use super::threads::Thread;
 use crate::host::supervisor::Cause;
 
 /// Crates that only pass a call on.
-const LIBRARIES: [&str; 10] = [
+const LIBRARIES: [&str; 11] = [
     "std",
     "core",
     "alloc",
@@ -19,6 +19,7 @@ const LIBRARIES: [&str; 10] = [
     "mio",
     "tokio",
     "synod_libc",
+    "synod_tracer",
     "synod_test",
 ];
 

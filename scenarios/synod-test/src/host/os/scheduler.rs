@@ -9,7 +9,7 @@ use std::task::{Wake, Waker};
 use std::time::Duration;
 
 use sim_core::rng::{Draw, Random as _};
-use synod_libc::Turn;
+use synod_tracer::Turn;
 
 use crate::host::machine::{draw, wake};
 use crate::host::{lock, span};

@@ -4,9 +4,9 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::task::{Context, Poll, Waker, ready};
 
 use sim_core::id::NodeId;
-use synod_libc::Error::{Errno, Refused};
-use synod_libc::Result;
-use synod_libc::libc::*;
+use synod_tracer::Error::{Errno, Refused};
+use synod_tracer::Result;
+use synod_tracer::libc::*;
 
 use super::options::Options;
 use crate::host::hosts;
@@ -103,7 +103,7 @@ impl Socket {
         Ok(())
     }
 
-    fn in_use(&self) -> synod_libc::Error {
+    fn in_use(&self) -> synod_tracer::Error {
         match self.options.number([SOL_SOCKET, SO_REUSEPORT]) {
             Some(_) => Refused(
                 "but sockets that share a port through SO_REUSEPORT are not simulated".to_owned(),

@@ -4,9 +4,9 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Mutex;
 use std::task::{Context, Poll, Waker};
 
-use synod_libc::Error::{Errno, Refused};
-use synod_libc::libc::*;
-use synod_libc::{Fd, Result, Sockets, Threads as _};
+use synod_tracer::Error::{Errno, Refused};
+use synod_tracer::libc::*;
+use synod_tracer::{Fd, Result, Sockets, Threads as _};
 
 use super::descriptors::{Description, Kind};
 use super::socket::{Role, Socket};

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use sim_core::digest::Digest;
-use synod_libc::{Clock, MOST_DESCRIPTORS, Mapping, Programs as _, Threads as _};
+use synod_tracer::{Clock, MOST_DESCRIPTORS, Mapping, Programs as _, Threads as _};
 
 use super::descriptors::Kind;
 use super::threads::Thread;

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use sim_core::digest::Digest;
 use sim_core::rng::{Draw, Random as _};
-use synod_libc::Error::{Errno, Real};
-use synod_libc::libc::{EINTR, EINVAL, EIO, ETIMEDOUT, pthread_t};
-use synod_libc::{Clock, Ending, Futex, Os, Result, Threads, Turn, abandon_thread};
+use synod_tracer::Error::{Errno, Real};
+use synod_tracer::libc::{EINTR, EINVAL, EIO, ETIMEDOUT, pthread_t};
+use synod_tracer::{Clock, Ending, Futex, Os, Result, Threads, Turn, abandon_thread};
 
 use super::call_time::Unpaid;
 use super::process::{Phase, Process};

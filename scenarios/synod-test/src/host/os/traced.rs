@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 use std::{env, io};
 
-use synod_libc::libc::{AT_FDCWD, O_RDONLY, O_WRONLY};
-use synod_libc::{At, Result, Traced};
+use synod_tracer::libc::{AT_FDCWD, O_RDONLY, O_WRONLY};
+use synod_tracer::{At, Result, Traced};
 
 use super::descriptors::Kind;
 use super::process::Process;
@@ -86,7 +86,7 @@ fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
     let executed = Executed { process, _traced: traced };
     match started {
         Ok(()) => Ok(Box::new(executed)),
-        Err(synod_libc::Error::Errno(number)) => Err(io::Error::from_raw_os_error(number)),
+        Err(synod_tracer::Error::Errno(number)) => Err(io::Error::from_raw_os_error(number)),
         Err(other) => unreachable!("nothing is refused before the first call: {other:?}"),
     }
 }

@@ -2,9 +2,9 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use synod_libc::Error::Errno;
-use synod_libc::libc::{AT_FDCWD, ELOOP, ENAMETOOLONG, ENOENT, ENOTDIR};
-use synod_libc::{At, Result};
+use synod_tracer::Error::Errno;
+use synod_tracer::libc::{AT_FDCWD, ELOOP, ENAMETOOLONG, ENOENT, ENOTDIR};
+use synod_tracer::{At, Result};
 
 use super::paths::Entry;
 use super::threads::Thread;

@@ -19,7 +19,7 @@ fn replace(os: Option<NonNull<dyn Os>>) -> Option<NonNull<dyn Os>> {
 }
 
 /// Runs `code` as on an ordinary thread.
-pub(crate) fn outside<T>(code: impl FnOnce() -> T) -> T {
+pub fn outside<T>(code: impl FnOnce() -> T) -> T {
     let os = replace(None);
     let result = code();
     replace(os);
@@ -50,7 +50,7 @@ pub(crate) unsafe fn set(os: Option<&(dyn Os + 'static)>) {
 }
 
 /// The simulated result of a function, or its error number. `None` leaves the call to glibc.
-pub(crate) fn simulate<T>(
+pub fn simulate<T>(
     function: &str,
     call: impl FnOnce(&dyn Os) -> Result<T>,
 ) -> Option<std::result::Result<T, i32>> {
@@ -72,7 +72,8 @@ pub(crate) fn simulate<T>(
     result
 }
 
-pub(crate) fn errno() -> i32 {
+/// The error of the last call of this thread.
+pub fn errno() -> i32 {
     std::io::Error::last_os_error().raw_os_error().unwrap_or(0)
 }
 

@@ -27,23 +27,26 @@ const TEXT_PART: usize = 256;
 
 /// A register, and the memory of the thread that has it.
 #[derive(Clone, Copy)]
-pub(crate) struct Argument(pub(crate) usize, pub(crate) Memory);
+pub struct Argument(pub(crate) usize, pub(crate) Memory);
 
 /// The owner of an [`At`].
-pub(crate) struct PathArgument<'a>(Fd, Cow<'a, OsStr>);
+pub struct PathArgument<'a>(Fd, Cow<'a, OsStr>);
 
 impl PathArgument<'_> {
-    pub(crate) fn at(&self) -> At<'_> {
+    /// Borrows it.
+    pub fn at(&self) -> At<'_> {
         At(self.0, Path::new(&self.1))
     }
 }
 
-pub(crate) fn timespec(time: Duration) -> libc::timespec {
+/// A span of time, as C has it.
+pub fn timespec(time: Duration) -> libc::timespec {
     libc::timespec { tv_sec: time.as_secs() as i64, tv_nsec: time.subsec_nanos().into() }
 }
 
 impl Argument {
-    pub(crate) const fn own(value: usize) -> Self {
+    /// A register of this thread.
+    pub const fn own(value: usize) -> Self {
         Self(value, Memory::OWN)
     }
 
@@ -66,7 +69,7 @@ impl Argument {
     }
 
     /// A timeout, of which a negative one is none.
-    pub(crate) fn millis(self) -> Option<Duration> {
+    pub fn millis(self) -> Option<Duration> {
         u64::try_from(self.int()).ok().map(Duration::from_millis)
     }
 
@@ -79,7 +82,11 @@ impl Argument {
         if self.is_null() { Err(Errno(EFAULT)) } else { Ok(self.0 as *mut T) }
     }
 
-    pub(crate) unsafe fn get<T: Copy>(self) -> Result<T> {
+    /// Reads what it points to.
+    ///
+    /// # Safety
+    /// It must be null, or point to a `T`.
+    pub unsafe fn get<T: Copy>(self) -> Result<T> {
         let mut value = MaybeUninit::<T>::uninit();
         // SAFETY: by the contract, it points to a `T`.
         unsafe {
@@ -88,7 +95,11 @@ impl Argument {
         }
     }
 
-    pub(crate) unsafe fn put<T: Copy>(self, value: T) -> Result {
+    /// Writes to where it points.
+    ///
+    /// # Safety
+    /// It must be null, or point to room for a `T`.
+    pub unsafe fn put<T: Copy>(self, value: T) -> Result {
         // SAFETY: by the contract, it has room for a `T`.
         unsafe { self.1.write(self.0, (&raw const value).cast(), size_of::<T>()) }
     }
@@ -126,7 +137,11 @@ impl Argument {
         Ok(count)
     }
 
-    pub(crate) unsafe fn text<'a>(self) -> Result<Cow<'a, OsStr>> {
+    /// Reads a string of C.
+    ///
+    /// # Safety
+    /// It must be null, or point to one that outlives the result.
+    pub unsafe fn text<'a>(self) -> Result<Cow<'a, OsStr>> {
         if self.1 == Memory::OWN {
             // SAFETY: by the contract, it points to a C string.
             return Ok(
@@ -146,7 +161,11 @@ impl Argument {
         Err(Errno(libc::ENAMETOOLONG))
     }
 
-    pub(crate) unsafe fn path_in<'a>(self, directory: Fd) -> Result<PathArgument<'a>> {
+    /// Reads a path that is relative to this directory.
+    ///
+    /// # Safety
+    /// As for [`text`](Self::text).
+    pub unsafe fn path_in<'a>(self, directory: Fd) -> Result<PathArgument<'a>> {
         // SAFETY: by the contract, it points to a C string.
         Ok(PathArgument(directory, unsafe { self.text() }?))
     }
@@ -252,4 +271,11 @@ impl Buffers<'_> {
         }
         Ok(count)
     }
+}
+
+/// The arguments of a call, followed by zeros.
+pub fn registers(given: &[usize]) -> [usize; 6] {
+    let mut all = [0; 6];
+    all[..given.len()].copy_from_slice(given);
+    all
 }

@@ -18,7 +18,7 @@ mod older;
 
 use std::ffi::c_long;
 
-pub(crate) use self::files::SYS_sendfile;
+pub use self::files::SYS_sendfile;
 #[cfg(target_arch = "x86_64")]
 pub(crate) use self::process::{call as decode, clock, futex_timeout};
 use crate::argument::Argument;
@@ -26,11 +26,10 @@ use crate::current::simulate;
 use crate::os::{FIRST_FD, Os, Result};
 
 /// The result of a call as libc returns it, with `errno` set. `None` leaves the call to glibc.
-pub(crate) unsafe fn intercept(
-    function: &str,
-    number: c_long,
-    registers: [usize; 6],
-) -> Option<c_long> {
+///
+/// # Safety
+/// The arguments must be valid for the real system call.
+pub unsafe fn intercept(function: &str, number: c_long, registers: [usize; 6]) -> Option<c_long> {
     let arguments = registers.map(Argument::own);
     // SAFETY: it has the same contract.
     if let Some(result) = simulate(function, |os| unsafe { process::call(os, number, arguments) }) {
@@ -49,12 +48,15 @@ pub(crate) unsafe fn intercept(
 }
 
 /// Makes a call on behalf of a function of the library.
-pub(crate) unsafe fn call(os: &dyn Os, number: c_long, registers: [usize; 6]) -> Result<usize> {
+///
+/// # Safety
+/// The arguments must be valid for the real system call.
+pub unsafe fn call(os: &dyn Os, number: c_long, registers: [usize; 6]) -> Result<usize> {
     // SAFETY: it has the same contract.
     unsafe { process::call(os, number, registers.map(Argument::own)) }
 }
 
 /// How a message names a call that has passed no wrapper.
-pub(crate) fn name(number: c_long) -> &'static str {
+pub fn name(number: c_long) -> &'static str {
     syscalls::Sysno::new(number as usize).map_or("syscall", |call| call.name())
 }

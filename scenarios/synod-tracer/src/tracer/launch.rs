@@ -17,9 +17,9 @@ use super::thread::Process;
 use super::tracee::{SYSCALL, Stop, TICK, Tracee, result_of};
 use super::vdso::{CODE, PAGE, SCRATCH, VARIABLES, Vdso};
 use super::{Traced, filter};
+use crate::argument::registers;
 use crate::os::Error::Errno;
 use crate::os::{Os, Result};
-use crate::wrappers::registers;
 use crate::{argument, real};
 
 /// The processor time after which a running thread is looked at.

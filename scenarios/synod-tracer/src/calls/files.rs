@@ -15,7 +15,8 @@ const PAGE_BYTES: usize = 4096;
 /// The crate `libc` lacks these on AArch64.
 const SYS_fadvise: c_long = if cfg!(target_arch = "x86_64") { 221 } else { 223 };
 const SYS_sync_range: c_long = if cfg!(target_arch = "x86_64") { 277 } else { 84 };
-pub(crate) const SYS_sendfile: c_long = if cfg!(target_arch = "x86_64") { 40 } else { 71 };
+/// The number of `sendfile`.
+pub const SYS_sendfile: c_long = if cfg!(target_arch = "x86_64") { 40 } else { 71 };
 
 /// `sendfile` copies in parts of this size, as std does without it.
 const PART_BYTES: usize = 8192;

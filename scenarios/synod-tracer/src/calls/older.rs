@@ -4,9 +4,9 @@ use std::ptr;
 
 use libc::*;
 
+use crate::argument::registers;
 use crate::argument::{self, Argument};
 use crate::os::{Os, Result};
-use crate::wrappers::registers;
 
 /// `None` if it is none of them.
 pub(super) unsafe fn call(

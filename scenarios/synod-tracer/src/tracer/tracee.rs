@@ -12,11 +12,11 @@ use super::child;
 use super::signals::bit;
 use super::vdso::REAL_CALL;
 use crate::argument::Argument;
+use crate::argument::registers;
 use crate::memory::Memory;
 use crate::os::Error::Errno;
 use crate::os::Result;
 use crate::real;
-use crate::wrappers::registers;
 
 pub(super) const SYSCALL: [u8; 2] = [0x0f, 0x05];
 

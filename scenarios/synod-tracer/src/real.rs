@@ -9,18 +9,21 @@ use crate::argument::timespec;
 use crate::current::errno;
 
 /// glibc's function of this name, if it has one. It is unsafe, because the type must be that of the function.
+#[macro_export]
 macro_rules! real {
     ($name:ident: $type:ty) => {{
         static ADDRESS: std::sync::atomic::AtomicPtr<std::ffi::c_void> =
             std::sync::atomic::AtomicPtr::new(std::ptr::null_mut());
-        let address = $crate::real::find(&ADDRESS, concat!(stringify!($name), "\0"));
+        let address = $crate::for_overrides::find(&ADDRESS, concat!(stringify!($name), "\0"));
         std::mem::transmute::<*mut std::ffi::c_void, Option<$type>>(address)
     }};
 }
-pub(crate) use real;
+
+/// Any pointer of C.
+pub type Pointer = *mut c_void;
 
 /// Looks a function up once. A `OnceLock` would not do, since it waits by calling `syscall`.
-pub(crate) fn find(cache: &AtomicPtr<c_void>, name: &str) -> *mut c_void {
+pub fn find(cache: &AtomicPtr<c_void>, name: &str) -> *mut c_void {
     let mut address = cache.load(Ordering::Relaxed);
     if address.is_null() {
         assert!(name.ends_with('\0'));
@@ -35,7 +38,7 @@ pub(crate) fn find(cache: &AtomicPtr<c_void>, name: &str) -> *mut c_void {
 ///
 /// # Safety
 /// The arguments must be valid for it.
-pub(crate) unsafe fn syscall(number: c_long, [a, b, c, d, e, f]: [usize; 6]) -> c_long {
+pub unsafe fn syscall(number: c_long, [a, b, c, d, e, f]: [usize; 6]) -> c_long {
     // SAFETY: that is its type, and the caller answers for the arguments.
     unsafe {
         let function = real!(syscall: unsafe extern "C" fn(c_long, ...) -> c_long);
@@ -78,7 +81,7 @@ pub(crate) fn program() -> std::ops::Range<usize> {
 }
 
 /// The addresses of the whole words among the statics that begin as zeros.
-pub(crate) fn zeroed_statics() -> std::ops::Range<usize> {
+pub fn zeroed_statics() -> std::ops::Range<usize> {
     unsafe extern "C" {
         static __bss_start: u8;
     }

@@ -54,7 +54,7 @@ mod dispatch {
 
     use crate::calls::{intercept, name};
     use crate::current::{errno, outside, set_errno};
-    use crate::wrappers::Pointer;
+    use crate::real::Pointer;
     use crate::{locks, real};
 
     const PR_SET_SYSCALL_USER_DISPATCH: c_int = 59;

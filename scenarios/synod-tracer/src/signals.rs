@@ -7,7 +7,7 @@ use std::{mem, ptr};
 use libc::{SIGBUS, SIGFPE, SIGILL, SIGSEGV, c_int};
 
 use crate::current::outside;
-use crate::wrappers::Pointer;
+use crate::real::Pointer;
 
 const FATAL: [(c_int, &str); 4] = [
     (SIGSEGV, "SIGSEGV (a stack overflow or an invalid address)"),
@@ -74,7 +74,7 @@ pub(crate) fn abort_within_glibc() -> ! {
 }
 
 /// Called before the program dies. It takes no lock and allocates nothing.
-pub(crate) fn report_pending() {
+pub fn report_pending() {
     let Some((signal, text)) = PENDING.take().zip(WHEREABOUTS.get()) else { return };
     // SAFETY: `describe_thread` was promised that the text lives.
     unsafe {

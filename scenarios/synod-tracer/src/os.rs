@@ -36,7 +36,8 @@ pub enum Error {
 pub type Result<T = ()> = std::result::Result<T, Error>;
 
 impl Error {
-    pub(crate) fn unsupported() -> Self {
+    /// The refusal of a call that is not simulated at all.
+    pub fn unsupported() -> Self {
         Self::Refused("which is not simulated".to_owned())
     }
 }
