@@ -1,6 +1,8 @@
 //! The search as `synod-test` uses it.
 
 mod progress;
+pub mod story;
+pub mod summary;
 pub(crate) mod words;
 
 use std::collections::{BTreeMap, BTreeSet};

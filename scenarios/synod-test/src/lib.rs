@@ -59,7 +59,6 @@ pub mod fs;
 pub mod net;
 #[cfg(feature = "tokio")]
 mod node;
-mod story;
 mod test;
 #[cfg(feature = "tokio")]
 mod closures;

@@ -3,10 +3,11 @@
 use std::io::Write as _;
 use std::sync::{Arc, Mutex, MutexGuard, Once};
 
-use scenarios::testing::{self, Task};
+use scenarios::testing::story::Style;
+use scenarios::testing::{self, Counterexample, Task, summary};
+use sim_core::time::Time;
 
 use crate::host::{self, System, logs};
-use crate::story::Style;
 use crate::test::{Passed, conclude};
 use crate::watchdog::Watchdog;
 
@@ -68,6 +69,14 @@ fn causes(system: &System, of_closures: &str) -> String {
     format!("{OF_PROGRAMS}\nOr it is a closure. {of_closures}")
 }
 
+/// The lines after a story. It must follow a run of the case.
+fn diagnose(case: &Counterexample, stalled_at: Option<Time>) -> Vec<String> {
+    let mut lines = stalled_at.map(System::idle_connections).unwrap_or_default();
+    let rule = host::strictness::explain(&case.outcome.reason, &|| case.run_again());
+    lines.extend(rule.map(|text| format!("\n{text}")));
+    lines
+}
+
 pub(crate) fn search(
     mut system: System,
     mut task: Task,
@@ -92,7 +101,7 @@ pub(crate) fn search(
     if task.settings.iter().any(is_count) && !system.must_recover && system.reader.is_none() {
         task.settings.insert(0, "calm_phase=false".to_owned());
     }
-    task.after_run = host::evidence::add_run;
+    task.after_run = || System::current().add_run();
     (task.work, task.shrinking_work) = (host::work::done, host::work::OF_SHRINKING);
     task.files = host::real_files::digests;
     // A known failure is recognised by the lines of its story.
@@ -123,23 +132,11 @@ pub(crate) fn search(
         ));
     }
 
-    let mut style = Style {
-        is_shown: host::is_shown,
-        after_stall: System::idle_connections,
-        explain: host::strictness::explain,
-        triggers: &[
-            ["on marked number", "at disk event"],
-            ["on prepared number", "at the start of sync"],
-            ["on learned number", "at acknowledgement"],
-            ["after at ", "after "],
-        ],
-        names: system.names.clone(),
-        has_clients: !system.clients.is_empty(),
-        ..Style::of_protocol(name)
-    };
-    if system.intercepts() {
-        style.causes = causes(&system, CAUSES);
-    }
+    let mut style = Style::default();
+    (style.is_of_machines, style.diagnose) = (true, &diagnose);
+    (style.aliases, style.has_clients) = (system.names.clone(), !system.clients.is_empty());
+    style.causes =
+        if system.intercepts() { causes(&system, CAUSES) } else { crate::test::CAUSES.to_owned() };
     if !cfg!(tokio_unstable) {
         style.causes += &format!("\nAlso, {UNSEEDED}");
     }
@@ -150,11 +147,16 @@ pub(crate) fn search(
             host::real_files::changes_since(case, digests).map(|it| format!("\nnote: {it}")),
         );
     }
-    let mut passed =
-        conclude(&found, &style).map_err(|text| text + &system.notes_of_failure() + &changes)?;
+    let mut passed = conclude(&found, style, name)
+        .map_err(|text| text + &system.notes_of_failure() + &changes)?;
     changes.lines().skip(1).for_each(|note| println!("{note}"));
     passed.warnings.extend(system.warnings());
-    system.seen().evidence.complete(&mut passed, &found, &system);
+    let evidence = system.seen().evidence.clone();
+    (passed.succeeded, passed.failed) = (evidence.succeeded, evidence.failed);
+    (passed.hung, passed.restarts) = (evidence.hung, evidence.restarts);
+    passed.warnings.extend(summary::warnings(&evidence, &found));
+    passed.evidence =
+        summary::details(&evidence, &found, !system.clients.is_empty(), system.start_up);
     if let Some(line) = system.seen().first_printed_panic.as_ref() {
         passed.warnings.push(format!("a program printed a panic ({line}). An invariant over `&[Line]` makes that a failure with a story"));
     }

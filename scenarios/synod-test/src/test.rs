@@ -8,15 +8,20 @@ use std::sync::mpsc;
 use std::time::Duration;
 use std::{env, fmt, thread};
 
+use scenarios::testing::story::{self, Style};
 use scenarios::testing::{self, Found, Task};
 use sim_core::protocol::Protocol;
 use sim_core::simulation::Entry;
 use sim_core::trial::SEED_VARIABLE;
 
+use crate::panics;
 use crate::watchdog::Watchdog;
-use crate::{panics, story};
 
-pub(crate) const RUNS_VARIABLE: &str = "SYNOD_RUNS";
+const RUNS_VARIABLE: &str = "SYNOD_RUNS";
+const EVENTS_VARIABLE: &str = "SYNOD_EVENTS";
+
+pub(crate) const CAUSES: &str = "The usual causes: the order of a HashMap or HashSet; a random generator that is not seeded by \
+`random()`; std::time; a thread; a static or a captured fixture that one run changes for the next.";
 
 /// A fault-tolerance test. It does nothing until [`run`](Self::run).
 #[must_use = "call `run`"]
@@ -202,14 +207,27 @@ impl Test {
             return crate::search::search(system, self.task, name, _watchdog);
         }
         let found = testing::search(&self.task)?;
-        conclude(&found, &story::Style::of_protocol(name))
+        let mut style = Style::default();
+        style.causes = CAUSES.to_owned();
+        conclude(&found, style, name)
     }
 }
 
 /// The result of a search.
-pub(crate) fn conclude(found: &Found, style: &story::Style<'_>) -> Result<Passed, String> {
+pub(crate) fn conclude(found: &Found, style: Style<'_>, test: &str) -> Result<Passed, String> {
+    let next = |_: &Path| {
+        format!(
+            "repeat  {RUNS_VARIABLE}=0 cargo test -- --exact {test}\n\
+             go on   .known(\"TEXT\") searches past each failure with that text in its message or its story"
+        )
+    };
+    let mut style = style;
+    (style.next, style.take_panic) = (&next, panics::take);
+    style.is_whole = env::var_os(EVENTS_VARIABLE).is_some();
+    style.whole = format!("{EVENTS_VARIABLE}=all");
+
     let Found { runs, undecided, replayed, .. } = *found;
-    if let Some(text) = story::failure(found, style) {
+    if let Some(text) = story::failure(found, &style) {
         found.notes.iter().for_each(|note| println!("{note}"));
         return Err(text);
     }

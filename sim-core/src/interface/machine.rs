@@ -1,7 +1,14 @@
-//! Faults for nodes that simulate a whole machine, as those of `synod-test` do.
+//! Nodes that simulate a whole machine, as those of `synod-test` do: their faults, and what a search learns from them.
 //!
 //! An ordinary node is one process, so the kernel answers a kill or a full disk by dropping its state. A machine
 //! outlives both: it closes the sockets of its process, or returns an error to it. So the kernel only tells it of them.
+
+mod evidence;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+pub use self::evidence::{Doubt, Evidence, Goal};
 
 /// A fault that a machine carries out itself.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -33,4 +40,67 @@ pub enum MachineEvent {
     FirstFault,
     /// All faults have ended, except permanent ones. Only clients hear this.
     Calm,
+}
+
+/// How the lines of a machine begin or end that a story counts, joins or leaves out.
+#[doc(hidden)]
+pub mod words {
+    pub const READS: &str = "reads from";
+    pub const WRITES: &str = "writes to";
+    pub const RESETS: &str = "resets a connection with";
+    pub const PRINTS: &str = "prints:";
+    pub const LOSES: &str = "has lost";
+    pub const BEGINS: &str = "begins operation";
+    pub const SEGMENT: &str = "TCP segment";
+    pub const ENDED: &str = "is no longer awaited";
+    pub const CALM: &str = "reports on its calm phase";
+}
+
+/// What a [simulation](crate::simulation::Simulation::programs) of real programs can do beside its runs.
+#[doc(hidden)]
+pub trait Programs: Send + Sync {
+    /// Returns the host name of each node.
+    fn hosts(&self) -> Vec<String>;
+
+    /// Allows this process to execute them, and checks that it can. Until then a run only fails, so that no command
+    /// which opens stored results executes anything.
+    ///
+    /// # Errors
+    /// Why one of them cannot be run.
+    fn admit(&self) -> Result<(), String>;
+
+    /// Returns what its last [counted run](crate::simulation::Simulation::run_counted) has shown.
+    fn last_evidence(&self) -> Evidence;
+
+    /// Repeats a run that fails, and returns the lines that may explain it beyond its story.
+    fn diagnose(&self, seed: u64) -> Vec<String>;
+
+    /// Repeats a run, and writes its history and the log and the disk of each machine into a folder.
+    ///
+    /// # Errors
+    /// If a file cannot be written.
+    fn export(&self, seed: u64, folder: &Path) -> std::io::Result<()>;
+
+    /// Returns the names of the real files that its runs have read.
+    fn files_read(&self) -> BTreeSet<String>;
+
+    /// Returns the digest of the real file with such a name.
+    fn digest(&self, name: &str) -> Option<String>;
+}
+
+/// Checks a history in Jepsen's JSON against the model or the level of isolation with this name.
+#[doc(hidden)]
+pub type Judge = fn(history: &str, model: &str) -> Judged;
+
+/// The result of a [`Judge`].
+#[doc(hidden)]
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Judged {
+    /// A correct object could have given all answers.
+    Holds,
+    /// The search ended before it knew.
+    Undecided,
+    /// The reason, and the lines on which the operations begin that show it.
+    Violated(String, Vec<usize>),
 }

@@ -17,6 +17,7 @@ use crate::environment::setup::{MAX_CLIENTS, Setup};
 use crate::interface::benchmark::Benchmark;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::giving_up::GivingUp;
+use crate::interface::machine::Programs;
 use crate::interface::message::{Message as _, Record as _};
 use crate::interface::pacing::Pacing;
 use crate::interface::placement::Placement;
@@ -173,6 +174,12 @@ pub trait Simulation: Send + Sync {
     /// Returns how many times as long an event takes as in a protocol in Rust, for budgets in events.
     fn slowness(&self) -> u64 {
         1
+    }
+
+    /// Returns what else it can do if its nodes are machines that execute real programs.
+    #[doc(hidden)]
+    fn programs(&self) -> Option<&dyn Programs> {
+        None
     }
 
     /// Returns the set-up: network, faults, disks, clocks and limits.

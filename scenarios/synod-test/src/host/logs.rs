@@ -10,7 +10,7 @@ use tracing_core::span::{Attributes, Id, Record};
 use tracing_core::{Dispatch, Event, Field, Interest, Level, Metadata, Subscriber};
 
 use super::machine::{Machine, Output};
-pub(crate) use crate::story::{BEGINS, LOSES, READS, WRITES};
+pub(crate) use sim_core::machine::words::{BEGINS, LOSES, READS, WRITES};
 
 /// The pages of a database would fill a story.
 pub(super) const MOST_QUOTED_BYTES: usize = 200;

@@ -39,7 +39,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use sim_core::time::Duration;
 
 pub use self::problem::Op;
-pub(crate) use self::protocol::{Hosted, is_shown};
+pub(crate) use self::protocol::Hosted;
 pub use self::system::TaskResult;
 pub(crate) use self::system::{Node, System};
 

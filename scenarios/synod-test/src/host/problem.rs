@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use sim_core::checker::Property;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
+use sim_core::machine::words::{CALM, ENDED, PRINTS};
 use sim_core::meaning::About;
 use sim_core::problem::{Answer, Client, Problem, Promise};
 use sim_core::rng::{ChaCha, Draw, Random as _};
@@ -19,7 +20,6 @@ use super::machine::draw;
 use super::system::Run;
 use super::{System, Uncompared, invariant};
 use crate::Line;
-use crate::story::PRINTS;
 
 /// One operation of a client. What it draws here stays the same when other operations are shrunk away.
 #[derive(Debug)]
@@ -100,10 +100,6 @@ impl Hash for Value {
         format!("{self:?}").hash(state);
     }
 }
-
-/// How the notes read in a trace that a story leaves out.
-pub(super) const ENDED: &str = "is no longer awaited";
-pub(super) const CALM: &str = "reports on its calm phase";
 
 #[derive(Clone, Hash)]
 pub(crate) enum Note {

@@ -12,12 +12,12 @@ use sim_core::coverage::{CoverageMark, MarkCondition};
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::machine::MachineEvent;
+use sim_core::machine::words::{LOSES, RESETS};
 use sim_core::problem::Promise;
 use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, DiskMark, Protocol, Stored};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
-use sim_core::trace::{Step, StepKind, UNSYNCED};
 
 use super::config::Config;
 use super::disk::{Guarantee, Receipt, Rules, WRITE_BACK_INTERVAL};
@@ -25,12 +25,11 @@ use super::duties::RECOVERY;
 use super::invariant::NO_PANIC;
 use super::machine::{Machine, Output, Packet};
 use super::operations::Operations;
-use super::problem::{CALM, ENDED, Note, Tested};
+use super::problem::{Note, Tested};
 use super::runtime::{Input, Runtime};
+use super::span;
 use super::supervisor::Cause;
 use super::system::{Node, System};
-use super::{span, tcp};
-use crate::story::{LOSES, RESETS};
 
 /// Where the search aims its crashes.
 const DISK: CoverageMark = CoverageMark {
@@ -388,16 +387,5 @@ impl Protocol for Hosted {
 
     fn monitor(_: &Config, _: Cluster) -> NoInvariants {
         NoInvariants
-    }
-}
-
-/// Whether a step is about the code under test, and not about its host.
-pub(crate) fn is_shown(step: &Step) -> bool {
-    match step.kind {
-        StepKind::Timer | StepKind::Durable | StepKind::Request => false,
-        StepKind::Landmark => step.what.starts_with("log: "),
-        StepKind::Indicate => !step.what.ends_with(ENDED) && !step.what.ends_with(CALM),
-        // Reads tell what came of segments, and the next boot what came of syncs.
-        _ => !step.what.starts_with(tcp::PREFIX) && !step.what.starts_with(UNSYNCED),
     }
 }

@@ -19,8 +19,8 @@ pub(crate) fn stricter_settings(task: &Task) -> Result<Vec<String>, String> {
         let is_set = |word: &String| word.trim_start_matches("protocol.").starts_with(key);
         system.must_recover && !task.settings.iter().any(is_set)
     };
-    let doubts_service = is_open("all_serve=") && system.seen().evidence.has_doubted_a_node();
-    let mut exits = system.seen().evidence.exits.clone();
+    let doubts_service = is_open("all_serve=") && system.seen().has_doubted_a_node;
+    let mut exits = system.seen().exits.clone();
     if !is_open("may_exit=") {
         exits.clear();
     }

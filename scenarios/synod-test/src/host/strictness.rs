@@ -1,7 +1,5 @@
 //! Finds out whether a failure depends on a strict rule of the disk, by running its case under milder ones.
 
-use scenarios::testing::Counterexample;
-
 use super::System;
 use super::config::Tearing;
 use super::disk::{Guarantee, Rules};
@@ -11,8 +9,11 @@ const DRAWS: u64 = 8;
 
 const COMMON: &str = r#".set("file_system=common")"#;
 
-/// What a failure says about that. It must follow a run of the case.
-pub(crate) fn explain(case: &Counterexample) -> Option<String> {
+/// Runs the case again, and returns the reason of whatever failure that has.
+type Case<'a> = &'a dyn Fn() -> Option<String>;
+
+/// What a failure says about that. It must follow a run of the case, which has failed for `first_reason`.
+pub(crate) fn explain(first_reason: &str, case: Case<'_>) -> Option<String> {
     let system = System::current();
     let strict = system.run().lossy_rules?;
     let can_be_milder = strict.guarantees.is_empty() || strict.tearing == Tearing::Bytes;
@@ -37,7 +38,7 @@ pub(crate) fn explain(case: &Counterexample) -> Option<String> {
         return None;
     }
     if let Some(reason) = failure_under(case, Rules { guarantees: Guarantee::ALL, ..strict }) {
-        let how = if reason == case.outcome.reason {
+        let how = if reason == first_reason {
             String::new()
         } else {
             format!(", where it violates `{reason}`")
@@ -52,12 +53,12 @@ pub(crate) fn explain(case: &Counterexample) -> Option<String> {
 }
 
 /// The first draw is that of the case itself, and the second loses all that it may.
-fn failure_under(case: &Counterexample, rules: Rules) -> Option<String> {
+fn failure_under(case: Case<'_>, rules: Rules) -> Option<String> {
     let system = System::current();
     let failure = (0..DRAWS).find_map(|draw| {
         let loses_all = if draw == 0 { rules.loses_all } else { draw == 1 && !rules.loses_all };
         system.seen().trial_rules = Some(Rules { loses_all, draw, ..rules });
-        case.run_again()
+        case()
     });
     system.seen().trial_rules = None;
     failure

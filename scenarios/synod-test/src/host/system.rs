@@ -10,11 +10,12 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use sim_core::id::{NodeId, NodeSet};
+use sim_core::machine::Evidence;
 use sim_core::time::{Duration, Time};
 
 use super::disk::{Disk, Rules};
 use super::duties::Duty;
-use super::evidence::{Counts, Evidence};
+use super::evidence::Counts;
 use super::invariant::{Invariant, Predicate};
 use super::members::Members;
 use super::problem::Op;
@@ -125,7 +126,13 @@ pub(crate) struct Seen {
     pub(crate) returned: BTreeSet<&'static str>,
     /// The types of its messages, and whether `recv` was called for each.
     pub(crate) is_awaited: BTreeMap<&'static str, bool>,
+    /// The sum over its runs, without their repetitions.
     pub(crate) evidence: Evidence,
+    /// The calm phases of single clients that ended with a success.
+    pub(super) recovered: u64,
+    /// Whether some node may not have served, and the latest time at which each has exited with success.
+    pub(crate) has_doubted_a_node: bool,
+    pub(crate) exits: BTreeMap<NodeId, Time>,
     /// Replaces the rules of the disks while a failure is tried under milder ones.
     pub(super) trial_rules: Option<Rules>,
     /// The first end of a process that has failed its run, the first that was restarted, and the first `exit(0)`.
@@ -309,7 +316,7 @@ impl System {
     /// Why a search without a violation has shown nothing.
     pub(crate) fn unchecked(&self) -> Option<String> {
         let seen = self.seen();
-        if !self.clients.is_empty() && seen.evidence.counts.succeeded == 0 {
+        if !self.clients.is_empty() && seen.evidence.succeeded == 0 {
             return Some(match &seen.first_error {
                 Some(error) => {
                     format!("no operation of a client succeeded; the first error: {error}")
@@ -320,7 +327,7 @@ impl System {
                 }
             });
         }
-        if self.must_recover && seen.evidence.counts.recovered == 0 {
+        if self.must_recover && seen.recovered == 0 {
             return Some("`recovery` was never checked: it needs clients, and a calm phase after the last fault".to_owned());
         }
         self.invariants.iter().find_map(|it| it.unchecked(&seen))

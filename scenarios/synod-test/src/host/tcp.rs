@@ -20,7 +20,7 @@ use sim_core::time::{Duration, Time};
 pub(super) use self::connection::Connection;
 use self::connection::RECEIVE_BUFFER;
 use self::segment::{Body, Uncompared};
-pub(crate) use self::segment::{Link, PREFIX, SEGMENT_BYTES, Segment};
+pub(crate) use self::segment::{Link, SEGMENT_BYTES, Segment};
 use self::sender::Sender;
 #[cfg_attr(
     not(all(target_os = "linux", target_env = "gnu")),

@@ -4,11 +4,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim_core::id::NodeId;
+use sim_core::machine::words::SEGMENT;
 
 pub(super) use crate::host::Uncompared;
-
-/// How a segment begins in a trace.
-pub(crate) const PREFIX: &str = "TCP segment";
 
 /// The payload of a segment on Ethernet.
 pub(crate) const SEGMENT_BYTES: usize = 1460;
@@ -96,9 +94,9 @@ impl Segment {
 impl fmt::Debug for Segment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.body {
-            Body::Part(_, Part::Data(bytes)) => write!(f, "{PREFIX} \"{}\"", bytes.escape_ascii()),
-            Body::Part(_, Part::Encrypted(_)) => write!(f, "{PREFIX} of TLS"),
-            body => write!(f, "{PREFIX} {body:?}"),
+            Body::Part(_, Part::Data(bytes)) => write!(f, "{SEGMENT} \"{}\"", bytes.escape_ascii()),
+            Body::Part(_, Part::Encrypted(_)) => write!(f, "{SEGMENT} of TLS"),
+            body => write!(f, "{SEGMENT} {body:?}"),
         }
     }
 }

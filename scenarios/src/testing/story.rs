@@ -1,15 +1,18 @@
 //! The message of a test that failed.
 
-use scenarios::testing::{Counterexample, Found};
+use std::path::Path;
+
 use sim_core::id::NodeId;
+use sim_core::machine::words::{
+    BEGINS, CALM, ENDED, LOSES, PRINTS, READS, RESETS, SEGMENT, WRITES,
+};
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind, UNSYNCED};
 
-use crate::panics;
-use crate::test::RUNS_VARIABLE;
+use super::{Counterexample, Found};
+use crate::team::names::Names;
 
-const EVENTS_VARIABLE: &str = "SYNOD_EVENTS";
 /// A longer story keeps only its last messages, then only the calls on files and the printed lines that lead to a fault or
 /// to the end, and then only its two ends.
 const MOST_LINES: usize = 70;
@@ -24,54 +27,61 @@ const WIDEST: usize = 160;
 const MOST_LOSSES: usize = 3;
 const WIDEST_LOSS: usize = 600;
 
-/// How the lines of hosted code begin that a story counts, joins or leaves out first.
-pub(crate) const READS: &str = "reads from";
-pub(crate) const WRITES: &str = "writes to";
-pub(crate) const RESETS: &str = "resets a connection with";
-pub(crate) const PRINTS: &str = "prints:";
-pub(crate) const LOSES: &str = "has lost";
-pub(crate) const BEGINS: &str = "begins operation";
+/// The kernel's words for the events that faults wait for, each with what it means on a machine.
+const TRIGGERS: [[&str; 2]; 4] = [
+    ["on marked number", "at disk event"],
+    ["on prepared number", "at the start of sync"],
+    ["on learned number", "at acknowledgement"],
+    ["after at ", "after "],
+];
 
 /// So many like reads or writes in a row become one line.
 const SHORTEST_SERIES: usize = 3;
 
-const CAUSES: &str = "The usual causes: the order of a HashMap or HashSet; a random generator that is not seeded by `random()`; \
-std::time; a thread; a static or a captured fixture that one run changes for the next.";
-
-/// What differs between the stories of closures and of protocols.
-pub(crate) struct Style<'a> {
-    pub(crate) test: &'a str,
-    pub(crate) is_shown: fn(&Step) -> bool,
-    /// The lines that end the story of a liveness violation at this time.
-    pub(crate) after_stall: fn(Time) -> Vec<String>,
-    /// What further runs of a case show about its cause.
-    pub(crate) explain: fn(&Counterexample) -> Option<String>,
-    /// The nodes that have names of their own.
-    pub(crate) names: Vec<(String, usize)>,
-    pub(crate) has_clients: bool,
-    /// Words for the events that faults wait for, each with its replacement.
-    pub(crate) triggers: &'static [[&'static str; 2]],
+/// What differs between the stories of protocols, of closures and of a file of machines.
+#[non_exhaustive]
+pub struct Style<'a> {
+    /// Whether the nodes are machines, whose timers and segments are left out.
+    pub is_of_machines: bool,
+    /// Whether it has clients.
+    pub has_clients: bool,
+    /// The nodes that have a second name, which a line above the story gives.
+    pub aliases: Vec<(String, usize)>,
+    /// The names that replace `n0`, `n1` and so on.
+    pub(crate) names: Names,
+    /// Whether no event is left out.
+    pub is_whole: bool,
+    /// How the user asks for that.
+    pub whole: String,
+    /// Takes the message of the last panic outside the nodes.
+    pub take_panic: fn() -> Option<String>,
+    /// The lines that follow the events of a case. It also gets the time of a liveness violation.
+    pub diagnose: &'a dyn Fn(&Counterexample, Option<Time>) -> Vec<String>,
+    /// The lines that follow the name of a kept file.
+    pub next: &'a dyn Fn(&Path) -> String,
     /// Why runs may differ.
-    pub(crate) causes: String,
+    pub causes: String,
 }
 
-impl<'a> Style<'a> {
-    pub(crate) fn of_protocol(test: &'a str) -> Self {
+impl Default for Style<'_> {
+    fn default() -> Self {
         Self {
-            test,
-            is_shown: |_| true,
-            after_stall: |_| Vec::new(),
-            explain: |_| None,
-            names: Vec::new(),
+            is_of_machines: false,
             has_clients: true,
-            triggers: &[],
-            causes: CAUSES.to_owned(),
+            aliases: Vec::new(),
+            names: Names::default(),
+            is_whole: false,
+            whole: String::new(),
+            take_panic: || None,
+            diagnose: &|_, _| Vec::new(),
+            next: &|_| String::new(),
+            causes: String::new(),
         }
     }
 }
 
 /// What went wrong, if anything did.
-pub(crate) fn failure(found: &Found, style: &Style<'_>) -> Option<String> {
+pub fn failure(found: &Found, style: &Style<'_>) -> Option<String> {
     let mut parts = Vec::new();
     parts.extend(found.counterexample.as_ref().map(|case| counterexample(case, style)));
     parts.extend(
@@ -81,18 +91,18 @@ pub(crate) fn failure(found: &Found, style: &Style<'_>) -> Option<String> {
 }
 
 fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
-    panics::take();
+    (style.take_panic)();
     let (again, trace) = case.trace();
     if again.verdict != case.outcome.verdict {
         return format!(
             "{}\nIt did not repeat, so there are no events to show.",
-            headline(&case.outcome)
+            headline(&case.outcome, style)
         );
     }
-    let end = again.first_violation().map_or(again.ended, |it| it.at);
+    let end = end_of(&again);
     let steps: Vec<&Step> = trace.steps.iter().filter(|step| step.at <= end).collect();
-    let mut size = case.faults.clone();
-    for [general, own] in style.triggers {
+    let mut size = style.names.shown(&case.faults);
+    for [general, own] in TRIGGERS.iter().filter(|_| style.is_of_machines) {
         size = size.replace(general, own);
     }
     if style.has_clients {
@@ -103,37 +113,32 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
         let count = count.max(steps.iter().filter(|step| logged(step, BEGINS).is_some()).count());
         size += &format!("; {count} operation{}", if count == 1 { "" } else { "s" });
     }
-    let mut lines = vec![headline(&again), String::new(), format!("{}: {size}.", case.origin)];
-    if !style.names.is_empty() {
+    let mut lines =
+        vec![headline(&again, style), String::new(), format!("{}: {size}.", case.origin)];
+    if !style.aliases.is_empty() {
         let names: Vec<String> =
-            style.names.iter().map(|(name, id)| format!("n{id} is {name}")).collect();
+            style.aliases.iter().map(|(name, id)| format!("n{id} is {name}")).collect();
         lines.push(names.join(", ") + ".");
     }
     lines.push(String::new());
-    match case.explanation(&trace.steps).filter(|_| std::env::var_os(EVENTS_VARIABLE).is_none()) {
+    match case.explanation(&trace.steps).filter(|_| !style.is_whole) {
         Some(explanation) => lines.extend(explanation),
-        None => {
-            lines.push("  seconds".to_owned());
-            lines.extend(events(&steps, case.point.simulation.setup().nodes, style));
-        }
+        None => lines.extend(events(&steps, case.point.simulation.setup().nodes, style)),
     }
-    if again.verdict == Verdict::Stalled {
-        lines.extend((style.after_stall)(end));
-    }
-    lines.extend((style.explain)(case).map(|text| format!("\n{text}")));
+    lines.extend((style.diagnose)(case, (again.verdict == Verdict::Stalled).then_some(end)));
     match &case.file {
-        Ok(file) => lines.push(format!(
-            "\nkept    {}\nrepeat  {RUNS_VARIABLE}=0 cargo test -- --exact {}\n\
-             go on   .known(\"TEXT\") searches past each failure with that text in its message or its story",
-            file.display(),
-            style.test
-        )),
+        Ok(file) => lines.push(format!("\nkept    {}\n{}", file.display(), (style.next)(file))),
         Err(reason) => lines.push(format!("\nnot kept: {reason}")),
     }
     lines.join("\n")
 }
 
-fn headline(outcome: &Outcome) -> String {
+/// When the story of a run ends.
+fn end_of(outcome: &Outcome) -> Time {
+    outcome.first_violation().or(outcome.breaches.first()).map_or(outcome.ended, |it| it.at)
+}
+
+fn headline(outcome: &Outcome, style: &Style<'_>) -> String {
     match outcome.first_violation() {
         // An error, a refused call or a deadlock fails the same check as a panic, whose name would mislead.
         Some(it)
@@ -144,7 +149,7 @@ fn headline(outcome: &Outcome) -> String {
         Some(it) => {
             format!("`{}` is violated at {:.4} s: {}", it.property, seconds(it.at), it.witness)
         }
-        None => panics::take().unwrap_or_else(|| format!("panicked: {}", outcome.reason)),
+        None => (style.take_panic)().unwrap_or_else(|| format!("panicked: {}", outcome.reason)),
     }
 }
 
@@ -153,26 +158,27 @@ fn seconds(time: Time) -> f64 {
 }
 
 fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
-    let is_whole = std::env::var_os(EVENTS_VARIABLE).is_some();
     let is_told = |step: &&Step| match step.kind {
         StepKind::Send | StepKind::Violation => false,
         StepKind::Boot => step.at > Time::ZERO,
         StepKind::Fault if step.what.starts_with("GST") => false,
-        _ => (style.is_shown)(step),
+        _ => !style.is_of_machines || is_of_code(step),
     };
     let merged = with_misses(steps);
     let told = Vec::from_iter(merged.iter().filter(is_told));
     let joined = with_losses_joined(&with_series_joined(&told));
-    if is_whole {
-        return told.iter().map(|step| line(step, nodes)).collect();
+    let mut lines = vec!["  seconds".to_owned()];
+    if style.is_whole {
+        lines.extend(told.iter().map(|step| line(step, nodes, &style.names)));
+        return lines;
     }
 
-    let (mut lines, mut left_out, mut is_in_gap) = (Vec::new(), 0, false);
+    let (mut left_out, mut is_in_gap) = (0, false);
     for (step, place) in joined.iter().zip(places(&joined)) {
         match place {
             Place::Shown => {
                 let widest = if logged(step, LOSES).is_some() { WIDEST_LOSS } else { WIDEST };
-                lines.push(clipped(line(step, nodes), widest));
+                lines.push(clipped(line(step, nodes, &style.names), widest));
                 is_in_gap = false;
             }
             Place::Gap if !is_in_gap => {
@@ -184,9 +190,20 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
         left_out += usize::from(place != Place::Shown);
     }
     if left_out > 0 {
-        lines.push(format!("  {left_out} events are left out; {EVENTS_VARIABLE}=all shows them"));
+        lines.push(format!("  {left_out} events are left out; {} shows them", style.whole));
     }
     lines
+}
+
+/// Whether a step is about the code under test, and not about its machine.
+fn is_of_code(step: &Step) -> bool {
+    match step.kind {
+        StepKind::Timer | StepKind::Durable | StepKind::Request => false,
+        StepKind::Landmark => step.what.starts_with("log: "),
+        StepKind::Indicate => !step.what.ends_with(ENDED) && !step.what.ends_with(CALM),
+        // Reads tell what came of segments, and the next boot what came of syncs.
+        _ => !step.what.starts_with(SEGMENT) && !step.what.starts_with(UNSYNCED),
+    }
 }
 
 /// What becomes of a step in a story.
@@ -333,9 +350,9 @@ fn with_misses(steps: &[&Step]) -> Vec<Step> {
     merged
 }
 
-fn line(step: &Step, nodes: u32) -> String {
+fn line(step: &Step, nodes: u32, names: &Names) -> String {
     let name = |node: NodeId| {
-        node.0.checked_sub(nodes).map_or_else(|| node.to_string(), |it| format!("c{it}"))
+        node.0.checked_sub(nodes).map_or_else(|| names.of_node(node), |it| format!("c{it}"))
     };
     let what = step.what.strip_prefix("log: ").unwrap_or(&step.what).replace("\\\"", "\"");
     let words = match (step.kind, step.ends) {
@@ -347,9 +364,11 @@ fn line(step: &Step, nodes: u32) -> String {
         (StepKind::Lose, _) if what.starts_with(UNSYNCED) => {
             "loses its latest unsynced writes".to_owned()
         }
+        (StepKind::Fault, _) => names.shown(&what),
         _ => what,
     };
-    format!("{:9.4}  {:3} {words}", seconds(step.at), step.node.map(name).unwrap_or_default())
+    let width = names.all().iter().map(String::len).fold(3, usize::max);
+    format!("{:9.4}  {:width$} {words}", seconds(step.at), step.node.map(name).unwrap_or_default())
 }
 
 fn clipped(line: String, widest: usize) -> String {

@@ -1,0 +1,97 @@
+//! What runs of machines have put to the test. A search without a violation passes only as far as that goes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+/// That of one run, or the sum over several.
+#[doc(hidden)]
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Evidence {
+    /// The operations of clients that succeeded.
+    pub succeeded: u64,
+    /// Those that failed.
+    pub failed: u64,
+    /// Those that did not end.
+    pub hung: u64,
+    /// How often a node ended after an injected error, and was started again.
+    pub restarts: u64,
+    /// The calm phases of single clients that came to an end.
+    pub calm_phases: u64,
+    /// For each kind of fault that has an effect only if a call returns its error, the runs in which one did.
+    pub injected: BTreeMap<&'static str, u64>,
+    /// What weakens a pass.
+    pub doubts: Vec<Doubt>,
+    /// What some run has to reach, by its name.
+    pub goals: BTreeMap<String, Goal>,
+    /// What else a summary says.
+    pub notes: BTreeSet<String>,
+    /// The names of the real files that were read.
+    pub real_files: BTreeSet<String>,
+}
+
+/// Something that happened in some runs.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Doubt {
+    /// The same words in each of them.
+    pub what: String,
+    /// How it showed in the first.
+    pub first: String,
+    /// What the user can do.
+    pub advice: String,
+    /// Their number.
+    pub runs: u64,
+}
+
+/// A state or a check that one run of a search is enough for.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Goal {
+    /// Whether one has reached it.
+    pub is_reached: bool,
+    /// What is said if none has.
+    pub if_missed: String,
+}
+
+impl Evidence {
+    /// Notes a doubt of one run.
+    pub fn doubt(&mut self, what: &str, first: String, advice: &str) {
+        self.doubts.push(Doubt {
+            what: what.to_owned(),
+            first,
+            advice: advice.to_owned(),
+            runs: 1,
+        });
+    }
+
+    /// Notes whether one run has reached a goal.
+    pub fn goal(&mut self, name: String, is_reached: bool, if_missed: String) {
+        self.goals.entry(name).or_insert(Goal { is_reached, if_missed }).is_reached |= is_reached;
+    }
+
+    /// Adds that of later runs.
+    pub fn add(&mut self, later: Self) {
+        self.succeeded += later.succeeded;
+        self.failed += later.failed;
+        self.hung += later.hung;
+        self.restarts += later.restarts;
+        self.calm_phases += later.calm_phases;
+        for (kind, runs) in later.injected {
+            *self.injected.entry(kind).or_default() += runs;
+        }
+
+        for doubt in later.doubts {
+            match self.doubts.iter_mut().find(|known| known.what == doubt.what) {
+                Some(known) => known.runs += doubt.runs,
+                None => self.doubts.push(doubt),
+            }
+        }
+        for (name, Goal { is_reached, if_missed }) in later.goals {
+            self.goal(name, is_reached, if_missed);
+        }
+        self.notes.extend(later.notes);
+        self.real_files.extend(later.real_files);
+    }
+}
