@@ -22,6 +22,7 @@ CRATES = {
     "scenarios": ["src", "catalog", "mechanisms"],
     "scenarios/programs": ["src", "go", "js", "python"],
     "scenarios/synod-tracer": ["src"],
+    "scenarios/machines": ["src"],
     "scenarios/synod-libc": ["src"],
     "scenarios/synod-test": ["src"],
 }

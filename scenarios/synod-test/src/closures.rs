@@ -6,10 +6,11 @@ use std::rc::Rc;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::host::invariant::{Invariant, Mode};
-use crate::host::read_back::{self, Reader};
-use crate::host::{self, Hosted, Node, Op, System, TaskResult, linearizable, logs};
-use crate::program::Program;
+use machines::invariant::{Invariant, Mode};
+use machines::read_back::{self, Reader};
+use machines::{Hosted, Node, Op, Program, System, TaskResult, linearizable, logs};
+use sim_core::machine::words::BEGINS;
+
 use crate::test::Test;
 
 impl Default for Test {
@@ -95,12 +96,12 @@ impl Test {
     ) -> Self {
         for operation in std::iter::repeat_n(operation, count).map(Mutex::new) {
             self.system().clients.push(Box::new(move || {
-                let own = Rc::new(tokio::sync::Mutex::new(host::lock(&operation).clone()));
+                let own = Rc::new(tokio::sync::Mutex::new(machines::lock(&operation).clone()));
                 Box::new(move |op| {
                     let own = Rc::clone(&own);
                     Box::pin(async move {
                         let mut operation = own.lock().await;
-                        logs::tell(|| format!("{} {}", logs::BEGINS, op.id()));
+                        logs::tell(|| format!("{BEGINS} {}", op.id()));
                         (*operation)(op).await
                     })
                 })
@@ -206,7 +207,7 @@ impl Test {
             allowed.contains(&longest),
             "the timescale is {longest:?}, but must be from 10 ms to an hour"
         );
-        self.system().timescale = Some(host::span(longest));
+        self.system().timescale = Some(machines::span(longest));
         self
     }
 
@@ -219,7 +220,7 @@ impl Test {
             time <= Duration::from_secs(3_600),
             "the start-up is {time:?}, but must be at most an hour"
         );
-        self.system().start_up = Some(host::span(time));
+        self.system().start_up = Some(machines::span(time));
         self
     }
 

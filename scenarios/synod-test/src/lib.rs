@@ -44,24 +44,11 @@
 //! `docs/rust-tests.md` says what is intercepted and what is not.
 
 mod panics;
-mod watchdog;
-#[cfg(feature = "tokio")]
-mod program;
-#[cfg(feature = "tokio")]
-#[cfg_attr(
-    not(all(target_os = "linux", target_env = "gnu", target_arch = "x86_64")),
-    expect(dead_code, reason = "parts serve only libc, or only programs")
-)]
-mod host;
-#[cfg(feature = "tokio")]
-pub mod fs;
-#[cfg(feature = "tokio")]
-pub mod net;
-#[cfg(feature = "tokio")]
-mod node;
 mod test;
 #[cfg(feature = "tokio")]
 mod closures;
+#[cfg(feature = "tokio")]
+mod roles;
 #[cfg(feature = "tokio")]
 mod search;
 
@@ -70,13 +57,12 @@ mod search;
 use synod_libc as _;
 
 #[cfg(feature = "tokio")]
-pub use host::{Op, TaskResult};
-#[cfg(feature = "tokio")]
-pub use node::{call, call_with, me, random, record, recv, send, wall_clock};
+pub use machines::{
+    Line, Op, Program, TaskResult, call, call_with, fs, me, net, random, record, recv, send,
+    wall_clock,
+};
 /// The problems that a [`Protocol`](sim_core::protocol::Protocol) can solve.
 pub use problems::problem;
-#[cfg(feature = "tokio")]
-pub use program::{Line, Program};
 pub use sim_core;
 pub use test::{Failure, Passed, Test};
 

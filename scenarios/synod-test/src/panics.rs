@@ -19,9 +19,7 @@ pub(crate) fn capture() {
             let text =
                 format!("panicked at {place}: {}", info.payload_as_str().unwrap_or("no message"));
             #[cfg(feature = "tokio")]
-            if let Some(machine) = crate::host::machine::Machine::try_current() {
-                return machine.end(crate::host::supervisor::Cause::Panic, text);
-            }
+            let Some(text) = machines::end_by_panic(text) else { return };
             if !IS_SEARCHING.get() {
                 return usual(info);
             }

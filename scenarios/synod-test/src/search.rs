@@ -2,14 +2,14 @@
 
 use std::io::Write as _;
 use std::sync::{Arc, Mutex, MutexGuard, Once};
+use std::time::Duration;
 
+use machines::{System, logs};
 use scenarios::testing::story::Style;
 use scenarios::testing::{self, Counterexample, Task, summary};
 use sim_core::time::Time;
 
-use crate::host::{self, System, logs};
-use crate::test::{Passed, conclude};
-use crate::watchdog::Watchdog;
+use crate::test::{Passed, conclude, in_own_thread};
 
 const UNSEEDED: &str = "tokio draws random numbers for `select!` and `watch`, and Synod can seed them only under a flag. \
 Add these lines to .cargo/config.toml (RUSTFLAGS, if set, replaces them):\n\n[build]\nrustflags = [\"--cfg\", \"tokio_unstable\"]";
@@ -30,9 +30,9 @@ and entropy are real: bugs in their use are not found, and tokio::net does not s
 
 /// Waits for the other simulations of this process. A node that is suspended while it holds a static lock would block the
 /// nodes of another test at a moment that no seed decides.
-pub(crate) fn take_turn(system: &System) -> Option<MutexGuard<'static, ()>> {
+fn take_turn(system: &System) -> Option<MutexGuard<'static, ()>> {
     static TURN: Mutex<()> = Mutex::new(());
-    system.intercepts().then(|| host::lock(&TURN))
+    system.intercepts().then(|| machines::lock(&TURN))
 }
 
 /// Says once in a process what this build cannot check. The test harness would hold back an `eprintln!`.
@@ -56,7 +56,7 @@ fn check_programs(system: &System) -> Result<(), String> {
             return Err("programs run only on the simulated Linux: remove `without_interception`"
                 .to_owned());
         }
-        host::runtime::check(program).map_err(|reason| format!("n{node} {reason}"))?;
+        machines::runtime::check(program).map_err(|reason| format!("n{node} {reason}"))?;
     }
     Ok(())
 }
@@ -72,17 +72,28 @@ fn causes(system: &System, of_closures: &str) -> String {
 /// The lines after a story. It must follow a run of the case.
 fn diagnose(case: &Counterexample, stalled_at: Option<Time>) -> Vec<String> {
     let mut lines = stalled_at.map(System::idle_connections).unwrap_or_default();
-    let rule = host::strictness::explain(&case.outcome.reason, &|| case.run_again());
+    let rule = machines::strictness::explain(&case.outcome.reason, &|| case.run_again());
     lines.extend(rule.map(|text| format!("\n{text}")));
     lines
 }
 
-pub(crate) fn search(
-    mut system: System,
-    mut task: Task,
-    name: &str,
-    watchdog: Arc<Watchdog>,
+/// Searches, and gives up on a node that keeps its thread for longer than `limit`.
+pub(crate) fn watched(
+    system: System,
+    task: Task,
+    name: String,
+    limit: Duration,
 ) -> Result<Passed, String> {
+    let (turn, watchdog) = (take_turn(&system), Arc::clone(&system.watchdog));
+    let results = in_own_thread(task, move |task| search(system, task, &name))?;
+    let result = watchdog.wait(&results, limit);
+    if turn.is_some() && watchdog.has_given_up() {
+        machines::runtime::kill_programs();
+    }
+    result
+}
+
+fn search(mut system: System, mut task: Task, name: &str) -> Result<Passed, String> {
     if system.nodes.is_empty() {
         return Err("the test has no node: add .nodes(3, async |id| …)".to_owned());
     }
@@ -93,7 +104,7 @@ pub(crate) fn search(
     warn_of_limits(&system);
     system.has_stalls =
         task.faults.as_ref().is_none_or(|words| words.iter().any(|word| word == "pause"));
-    (system.watchdog, system.announce) = (watchdog, Some(task.announce));
+    system.announce = Some(task.announce);
     system.directory =
         std::env::current_dir().map_err(|error| format!("no working directory: {error}"))?;
     // A test that sets the number of its operations may count on it.
@@ -102,8 +113,8 @@ pub(crate) fn search(
         task.settings.insert(0, "calm_phase=false".to_owned());
     }
     task.after_run = || System::current().add_run();
-    (task.work, task.shrinking_work) = (host::work::done, host::work::OF_SHRINKING);
-    task.files = host::real_files::digests;
+    (task.work, task.shrinking_work) = (machines::work::done, machines::work::OF_SHRINKING);
+    task.files = machines::real_files::digests;
     // A known failure is recognised by the lines of its story.
     system.has_logs = (!task.known.is_empty()).into();
     task.settings.splice(0..0, system.settings());
@@ -113,7 +124,7 @@ pub(crate) fn search(
     system.install();
     let mut found = testing::search(&task)?;
     if found.counterexample.is_none() && found.difference.is_none() {
-        let stricter = host::roles::stricter_settings(&task)?;
+        let stricter = crate::roles::stricter_settings(&task)?;
         if !stricter.is_empty() {
             task.settings.extend(stricter);
             system.seen().evidence = Default::default();
@@ -144,7 +155,7 @@ pub(crate) fn search(
     let mut changes = String::new();
     for (case, digests) in &found.files {
         changes.extend(
-            host::real_files::changes_since(case, digests).map(|it| format!("\nnote: {it}")),
+            machines::real_files::changes_since(case, digests).map(|it| format!("\nnote: {it}")),
         );
     }
     let mut passed = conclude(&found, style, name)

@@ -3,7 +3,6 @@
 use std::io::Write as _;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::mpsc;
 use std::time::Duration;
 use std::{env, fmt, thread};
@@ -15,7 +14,6 @@ use sim_core::simulation::Entry;
 use sim_core::trial::SEED_VARIABLE;
 
 use crate::panics;
-use crate::watchdog::Watchdog;
 
 const RUNS_VARIABLE: &str = "SYNOD_RUNS";
 const EVENTS_VARIABLE: &str = "SYNOD_EVENTS";
@@ -28,9 +26,10 @@ pub(crate) const CAUSES: &str = "The usual causes: the order of a HashMap or Has
 pub struct Test {
     task: Task,
     folder: Option<PathBuf>,
+    #[cfg(feature = "tokio")]
     pub(crate) blocked_after: Duration,
     #[cfg(feature = "tokio")]
-    pub(crate) system: Option<crate::host::System>,
+    pub(crate) system: Option<machines::System>,
 }
 
 /// What a test that passed has tried. It prints as the summary of [`Test::run`].
@@ -94,6 +93,7 @@ impl Test {
         Self {
             task: Task::new(const { &Entry::of::<P>() }),
             folder: None,
+            #[cfg(feature = "tokio")]
             blocked_after: Duration::from_secs(20),
             #[cfg(feature = "tokio")]
             system: None,
@@ -184,33 +184,31 @@ impl Test {
         self.task.first_seed = number(SEED_VARIABLE)?.unwrap_or(0);
 
         #[cfg(feature = "tokio")]
-        let _turn = self.system.as_ref().and_then(crate::search::take_turn);
-        let (watchdog, limit) = (Arc::new(Watchdog::default()), self.blocked_after);
-        let ((sender, results), watched) = (mpsc::channel(), Arc::clone(&watchdog));
-        testing::spawn(self.task.entry, move || {
-            panics::capture();
-            let result = scenarios::guard::shielded(|| self.search(&name, watched));
-            let _ = sender.send(result.unwrap_or_else(|text| Err(panics::take().unwrap_or(text))));
-        })
-        .map_err(Failure)?;
-        let result = watchdog.wait(&results, limit).map_err(Failure);
-        #[cfg(feature = "tokio")]
-        if _turn.is_some() && watchdog.has_given_up() {
-            crate::host::runtime::kill_programs();
-        }
-        result
-    }
-
-    fn search(self, name: &str, _watchdog: Arc<Watchdog>) -> Result<Passed, String> {
-        #[cfg(feature = "tokio")]
         if let Some(system) = self.system {
-            return crate::search::search(system, self.task, name, _watchdog);
+            return crate::search::watched(system, self.task, name, self.blocked_after)
+                .map_err(Failure);
         }
-        let found = testing::search(&self.task)?;
-        let mut style = Style::default();
-        style.causes = CAUSES.to_owned();
-        conclude(&found, style, name)
+        let results = in_own_thread(self.task, move |task| {
+            let mut style = Style::default();
+            style.causes = CAUSES.to_owned();
+            conclude(&testing::search(&task)?, style, &name)
+        });
+        results.and_then(|it| it.recv().expect("the thread sends its result")).map_err(Failure)
     }
+}
+
+/// Starts a search in a thread that knows only its protocol, and whose panics are results.
+pub(crate) fn in_own_thread(
+    task: Task,
+    search: impl FnOnce(Task) -> Result<Passed, String> + Send + 'static,
+) -> Result<mpsc::Receiver<Result<Passed, String>>, String> {
+    let (sender, results) = mpsc::channel();
+    testing::spawn(task.entry, move || {
+        panics::capture();
+        let result = scenarios::guard::shielded(|| search(task));
+        let _ = sender.send(result.unwrap_or_else(|text| Err(panics::take().unwrap_or(text))));
+    })?;
+    Ok(results)
 }
 
 /// The result of a search.

@@ -1,0 +1,399 @@
+//! The files of a machine: what its page cache shows, and the log of changes from which a power failure draws.
+//!
+//! Each sync is a record on the kernel's disk. So the kernel decides how long it takes, and whether it has counted when
+//! the power fails.
+
+mod contents;
+mod image;
+mod rules;
+mod syncs;
+mod sectors;
+mod power;
+mod errors;
+mod mirrors;
+mod write_back;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io::{self, ErrorKind};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::task::{Context, Poll, Waker};
+
+use sim_core::digest::Digest;
+use sim_core::message::{DiskMark, Record, Stored};
+use sim_core::rng::Draw;
+use sim_core::time::Time;
+
+use self::errors::Errors;
+use self::image::Image;
+pub(crate) use self::image::{Change, DIRECTORY, Inode, is_within};
+pub(crate) use self::rules::{Guarantee, Rules};
+pub(crate) use self::write_back::WRITE_BACK_INTERVAL;
+use crate::config::Config;
+use crate::logs::{LOSES, MOST_QUOTED_BYTES};
+use crate::machine::{draw, wait};
+
+/// Files are kept in memory, but for their holes.
+const MOST_STORED: u64 = 1 << 28;
+pub(crate) const CAPACITY: u64 = 1 << 40;
+
+pub(crate) const ALL_BYTES: Range<u64> = 0..u64::MAX;
+
+/// Of a series of writes to one file, so many are disk events, and then ever fewer.
+const FIRST_WRITES: u64 = 4;
+
+pub(crate) fn size(bytes: u64) -> io::Result<u64> {
+    if bytes > CAPACITY { Err(too_large()) } else { Ok(bytes) }
+}
+
+fn too_large() -> io::Error {
+    io::Error::new(
+        ErrorKind::FileTooLarge,
+        "a simulated file has at most 256 MiB of data, and a length of 1 TiB",
+    )
+}
+
+/// A path in a story, where the working directory is `/`.
+pub(crate) fn shown(path: &Path) -> String {
+    Path::new("/").join(path).display().to_string()
+}
+
+/// What the kernel stores.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
+pub enum Receipt {
+    /// The number of a boot, and a place in its log.
+    Change(u64, usize),
+    /// Only an [old case](Config::is_of_old_case) has this.
+    Boot,
+}
+
+impl Record for Receipt {
+    sim_core::kinds! { _ => "write" }
+}
+
+/// Metadata, which no crash loses. `None` stands for the default.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Attributes {
+    /// One of the constants `S_IF…`, for a name that is neither a file nor a directory.
+    pub(crate) kind: Option<u32>,
+    pub(crate) mode: Option<u32>,
+    pub(crate) owner: Option<[u32; 2]>,
+    pub(crate) created: Option<Time>,
+    pub(crate) modified: Option<Time>,
+    /// The bytes up to here have room on the disk.
+    pub(crate) reserved: u64,
+}
+
+/// The number that `stat` shows. Directories and real files have no inode of their own.
+pub(crate) fn identity(path: &Path, inode: Inode) -> u64 {
+    if inode == DIRECTORY { Digest::of(&path) } else { inode }
+}
+
+pub(crate) struct Disk {
+    config: Config,
+    pub(crate) rules: Rules,
+    random: Draw,
+    pub(crate) wall_clock: Time,
+    /// Whether any sync makes all names durable, as `synod_test::fs` promises.
+    pub(crate) syncs_all_names: bool,
+    pub(crate) errors: Errors,
+
+    /// What processes see.
+    pub(crate) image: Image,
+    pub(crate) attributes: BTreeMap<u64, Attributes>,
+    /// Where each symbolic link leads. That is as durable as its name.
+    pub(crate) link_targets: BTreeMap<Inode, PathBuf>,
+    mirrors: BTreeMap<Inode, mirrors::Mirror>,
+    pub(crate) boots: u64,
+    at_boot: Image,
+    log: Vec<Change>,
+    /// For each dirty file, the place of its first unsynced change.
+    dirty: BTreeMap<Inode, usize>,
+    dirty_directories: BTreeSet<PathBuf>,
+    /// The length of the log at each of the last rounds of write-back.
+    ages: VecDeque<usize>,
+
+    /// What the kernel has not got yet.
+    pub(crate) receipts: Vec<Receipt>,
+    written: u64,
+    durable: u64,
+    waiting: Vec<Waker>,
+
+    /// Whether something has happened in this step at which the search can aim a fault.
+    pub(crate) has_event: bool,
+    pub(crate) is_before_sync: bool,
+    writes_in_series: u64,
+    /// The mark of the last sync that had something to write.
+    last_useful_sync: u64,
+}
+
+impl Disk {
+    pub(crate) fn new(config: Config, seed: u64) -> Self {
+        Self {
+            rules: Rules::of(&config),
+            config,
+            random: draw(Digest::of(&(seed, "disk"))),
+            wall_clock: Time::ZERO,
+            syncs_all_names: false,
+            errors: Errors::default(),
+            image: Image::default(),
+            attributes: BTreeMap::new(),
+            link_targets: BTreeMap::new(),
+            mirrors: BTreeMap::new(),
+            boots: 0,
+            at_boot: Image::default(),
+            log: Vec::new(),
+            dirty: BTreeMap::new(),
+            dirty_directories: BTreeSet::new(),
+            ages: VecDeque::new(),
+            receipts: Vec::new(),
+            written: 0,
+            durable: 0,
+            waiting: Vec::new(),
+            has_event: false,
+            is_before_sync: false,
+            writes_in_series: 0,
+            last_useful_sync: 0,
+        }
+    }
+
+    /// Takes over what a power failure has left of an earlier disk, and returns the losses in words.
+    pub(crate) fn recover(
+        &mut self,
+        earlier: Self,
+        stored: &[Stored<Receipt>],
+        written: DiskMark,
+        seed: u64,
+    ) -> Vec<String> {
+        let (mut confirmed, mut stored_boots) = (BTreeSet::new(), 0);
+        for receipt in stored {
+            match *receipt {
+                Stored::Intact(Receipt::Change(boot, place)) if boot == earlier.boots => {
+                    _ = confirmed.insert(place);
+                }
+                Stored::Intact(Receipt::Boot) => stored_boots += 1,
+                _ => {}
+            }
+        }
+
+        let (mut changes, mut losses) = (Vec::new(), Vec::new());
+        for (place, change) in earlier.log.iter().enumerate() {
+            if !self.needs_receipt(change) || confirmed.contains(&place) {
+                changes.push((place, change));
+            } else if !change.is_sync() {
+                losses = vec![format!("{LOSES} its latest unsynced writes")];
+            }
+        }
+
+        let boot = if self.config.is_of_old_case() { stored_boots } else { earlier.boots };
+        self.at_boot = earlier.at_boot;
+        let changes = syncs::resolve(&changes, &self.rules);
+        losses.extend(self.at_boot.survive(&changes, &self.rules, [seed, boot]));
+
+        self.image = self.at_boot.clone();
+        (self.attributes, self.boots) = (earlier.attributes, earlier.boots + 1);
+        self.link_targets = earlier.link_targets;
+        (self.written, self.durable) = (written.0, written.0);
+        if self.config.is_of_old_case() && !stored.is_empty() {
+            self.receipts.push(Receipt::Boot);
+            self.written += 1;
+        }
+        losses
+    }
+
+    /// Takes the disk from a process that has ended. Its threads are left with a copy, which nobody else sees.
+    pub(crate) fn detach(&mut self) -> Self {
+        self.collect_all_stores();
+        let copy = Self { image: self.image.clone(), ..Self::new(self.config.clone(), 0) };
+        self.waiting.clear();
+        self.mirrors.clear();
+        if !self.config.stale_pages {
+            self.evict_all();
+        }
+        std::mem::replace(self, copy)
+    }
+
+    const fn needs_receipt(&self, change: &Change) -> bool {
+        change.is_sync() || self.config.is_of_old_case()
+    }
+
+    fn append(&mut self, change: Change) {
+        if self.needs_receipt(&change) {
+            self.receipts.push(Receipt::Change(self.boots, self.log.len()));
+            self.written += 1;
+        }
+        self.log.push(change);
+    }
+
+    pub(crate) fn change(&mut self, change: Change) {
+        if let Change::Rename(from, Some(to)) = &change
+            && let (Ok(moved), Ok(_)) = (self.image.find(from), self.image.find(to))
+            && moved != DIRECTORY
+            && !self.config.is_of_old_case()
+        {
+            self.collect_stores(moved, ALL_BYTES);
+            self.append(Change::Replace(moved));
+        }
+
+        match &change {
+            Change::Write(inode, start, bytes) => {
+                self.collect_stores(*inode, *start..start + bytes.len() as u64);
+            }
+            Change::Resize(inode, _) => self.collect_stores(*inode, ALL_BYTES),
+            _ => {}
+        }
+
+        let goes_on = matches!((self.log.last(), &change), (Some(Change::Write(one, ..)), Change::Write(other, ..)) if one == other);
+        self.writes_in_series = if goes_on { self.writes_in_series + 1 } else { 1 };
+        self.has_event |= self.writes_in_series <= FIRST_WRITES
+            || self.writes_in_series.is_power_of_two()
+            || self.config.is_of_old_case();
+
+        self.update_mirror(&change);
+        self.cache(change);
+    }
+
+    fn cache(&mut self, change: Change) {
+        self.stamp(&change);
+        if let Change::Write(inode, start, bytes) = &change {
+            self.revive_pages(*inode, *start..start + bytes.len() as u64);
+        }
+        self.image.apply(&change);
+        self.append(change);
+    }
+
+    /// Sets the times of what a change touches, and marks that as dirty.
+    fn stamp(&mut self, change: &Change) {
+        let now = Some(self.wall_clock);
+        for directory in change.paths().iter().filter_map(|path| path.parent()) {
+            self.dirty_directories.insert(directory.to_owned());
+            self.attributes.entry(identity(directory, DIRECTORY)).or_default().modified = now;
+        }
+
+        match change {
+            Change::Create(path, inode) if *inode == DIRECTORY || self.image.links(*inode) == 0 => {
+                self.attributes.insert(
+                    identity(path, *inode),
+                    Attributes { created: now, modified: now, ..Attributes::default() },
+                );
+            }
+            Change::Rename(from, Some(to)) => {
+                let moved = self.attributes.get(&identity(from, DIRECTORY)).copied();
+                self.attributes.extend(moved.map(|moved| (identity(to, DIRECTORY), moved)));
+            }
+            Change::Write(inode, ..) | Change::Resize(inode, _) => {
+                self.dirty.entry(*inode).or_insert(self.log.len());
+                let attributes = self.attributes.entry(*inode).or_default();
+                attributes.modified = now;
+                if let Change::Resize(_, length) = change
+                    && *length < self.image.contents(*inode).length()
+                {
+                    attributes.reserved = attributes.reserved.min(*length);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn reserved(&self, inode: Inode) -> u64 {
+        self.attributes.get(&inode).map_or(0, |attributes| attributes.reserved)
+    }
+
+    /// Checks that a file can take so many more bytes.
+    pub(crate) fn check_size(&self, inode: Inode, more: u64) -> io::Result<()> {
+        if self.image.contents(inode).stored_bytes().saturating_add(more) > MOST_STORED {
+            Err(too_large())
+        } else {
+            Ok(())
+        }
+    }
+
+    /// The moment before a sync is a disk event, since the code may have answered after its last write.
+    pub(crate) fn announce_sync(&mut self, inode: Inode, path: &Path) {
+        self.collect_stores(inode, ALL_BYTES);
+        self.is_before_sync |= self.is_dirty(inode, path);
+        self.has_event |= self.is_before_sync;
+    }
+
+    fn is_dirty(&self, inode: Inode, path: &Path) -> bool {
+        self.dirty.contains_key(&inode)
+            || self.dirty_directories.contains(path)
+            || self.config.is_of_old_case()
+    }
+
+    /// Begins to sync the file or the directory that was opened at this path. `None` if that fails.
+    pub(crate) fn sync(
+        &mut self,
+        inode: Inode,
+        path: &Path,
+        bytes: Range<u64>,
+    ) -> Option<DiskMark> {
+        self.collect_stores(inode, bytes.clone());
+        let is_useful = self.is_dirty(inode, path);
+        self.dirty_directories.remove(path);
+        if is_useful && self.draws_failure() {
+            if let Some(since) = self.dirty.remove(&inode) {
+                self.drop_pages(inode, since);
+            }
+            return None;
+        }
+        if bytes.start == 0 && bytes.end >= self.image.contents(inode).length() {
+            self.dirty.remove(&inode);
+        }
+
+        self.append(match inode {
+            _ if self.syncs_all_names => Change::Sync(inode),
+            DIRECTORY => Change::SyncDirectory(path.to_owned()),
+            _ => Change::SyncBytes(inode, path.to_owned(), bytes),
+        });
+        if is_useful {
+            self.last_useful_sync = self.written;
+        }
+        Some(DiskMark(self.written))
+    }
+
+    /// The same for everything.
+    pub(crate) fn sync_all(&mut self) -> Option<DiskMark> {
+        self.collect_all_stores();
+        for inode in Vec::from_iter(self.dirty.keys().copied()) {
+            self.sync(inode, Path::new(""), ALL_BYTES)?;
+        }
+        self.append(Change::Sync(DIRECTORY));
+        Some(DiskMark(self.written))
+    }
+
+    /// Takes the place of a real file with these bytes, or of a real directory.
+    pub(crate) fn adopt(&mut self, path: &Path, bytes: Option<Vec<u8>>) -> Inode {
+        self.image.last_inode += 1;
+        let inode = if bytes.is_some() { self.image.last_inode } else { DIRECTORY };
+        self.change(Change::Adopt(path.to_owned(), inode, bytes.unwrap_or_default().into()));
+        inode
+    }
+
+    /// Returns the tasks that wait for a sync.
+    pub(crate) fn set_durable(&mut self, mark: DiskMark) -> Vec<Waker> {
+        self.has_event |= self.durable < self.last_useful_sync && !self.waiting.is_empty();
+        self.durable = mark.0;
+        std::mem::take(&mut self.waiting)
+    }
+
+    pub(crate) fn poll_durable(&mut self, mark: DiskMark, cx: &Context<'_>) -> Poll<()> {
+        if mark.0 <= self.durable { Poll::Ready(()) } else { wait(&mut self.waiting, cx) }
+    }
+
+    pub(crate) fn create(&mut self, path: &Path) -> Inode {
+        self.image.last_inode += 1;
+        self.change(Change::Create(path.to_owned(), self.image.last_inode));
+        self.image.last_inode
+    }
+
+    pub(crate) fn rename(&mut self, from: &Path, to: Option<&Path>) -> io::Result<()> {
+        if self.image.find(from)? == DIRECTORY
+            || to.is_some_and(|to| matches!(self.image.find(to), Ok(DIRECTORY)))
+        {
+            return Err(ErrorKind::IsADirectory.into());
+        }
+        self.change(Change::Rename(from.to_owned(), to.map(Path::to_owned)));
+        Ok(())
+    }
+}

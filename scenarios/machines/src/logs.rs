@@ -1,0 +1,40 @@
+//! Lines for the story of a failure, `tracing` events among them. Only the last replay pays for them.
+
+#[cfg(feature = "closures")]
+mod events;
+
+use std::sync::atomic::Ordering::Relaxed;
+
+#[cfg(feature = "closures")]
+pub use self::events::subscribe;
+use crate::machine::{Machine, Output};
+pub(crate) use sim_core::machine::words::{LOSES, READS, WRITES};
+
+/// The pages of a database would fill a story.
+pub(crate) const MOST_QUOTED_BYTES: usize = 200;
+
+pub(crate) fn quoted(bytes: &[u8]) -> String {
+    if bytes.len() > MOST_QUOTED_BYTES {
+        format!("{} bytes", bytes.len())
+    } else {
+        format!("\"{}\"", bytes.escape_ascii())
+    }
+}
+
+/// Lets the further runs of this thread make their lines.
+pub fn enable() {
+    crate::System::current().has_logs.store(true, Relaxed);
+}
+
+/// The machine of this thread, if its lines are wanted.
+fn listening() -> Option<Machine> {
+    Machine::try_current().filter(|machine| machine.system().has_logs.load(Relaxed))
+}
+
+/// Adds a line of the current node, if those are wanted.
+pub fn tell(line: impl FnOnce() -> String) {
+    if let Some(machine) = listening() {
+        let line = line();
+        machine.lock().outputs.push(Output::Log(line));
+    }
+}

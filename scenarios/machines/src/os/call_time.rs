@@ -1,0 +1,110 @@
+//! The time that calls take. Without it, code that polls would stop the clock for ever.
+//!
+//! Most calls are paid for in batches, and a thread that waits is forgiven the rest. To charge each at once would cost a
+//! step of the kernel. It would also make the first run differ from its repetitions, because statics make calls when they
+//! are initialised.
+
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use sim_core::digest::Digest;
+
+use super::threads::Thread;
+use crate::logs::tell;
+
+const CALL_TIME: Duration = Duration::from_micros(1);
+const BATCH: u64 = 256;
+
+/// Libraries read the clock while they hold their locks, so a thread is rarely stopped there.
+const BATCH_OF_CLOCK_READS: u64 = 1024;
+
+/// The pauses of a thread that never waits double up to this, so that it gets through the seconds of a run.
+pub(super) const LONGEST_PAUSE: Duration = Duration::from_millis(2);
+
+/// By default, Linux ends a wait so much later than it was asked to.
+const TIMER_SLACK: Duration = Duration::from_micros(50);
+
+/// In half of the processes, one in so many writes is followed by a stall, of up to this part of the timescale.
+const STALL_ODDS: u64 = 16;
+const STALLS_IN_A_TIMESCALE: u64 = 50;
+
+/// What a thread has done without waiting. An allocator may read the clock, so this takes no lock.
+#[derive(Default)]
+pub(super) struct Unpaid {
+    since: AtomicU64,
+    calls: AtomicU64,
+    clock_reads: AtomicU64,
+    batches: AtomicU64,
+}
+
+impl Thread {
+    /// How long a wait takes. Tests of closures count on exact times, so only their waits for no time get the slack.
+    pub(super) fn with_slack(&self, time: Duration) -> Duration {
+        if time.is_zero() || self.is_of_program() { time.saturating_add(TIMER_SLACK) } else { time }
+    }
+
+    pub(super) fn count_call(&self) {
+        self.count(&self.unpaid.calls, BATCH);
+    }
+
+    pub(super) fn count_clock_read(&self) {
+        self.count(&self.unpaid.clock_reads, BATCH_OF_CLOCK_READS);
+    }
+
+    fn count(&self, counter: &AtomicU64, batch: u64) {
+        let Unpaid { since, calls, clock_reads, batches } = &self.unpaid;
+        let now = || self.process.scheduler.now().as_nanos() as u64;
+        if since.load(Relaxed) != now() {
+            since.store(now(), Relaxed);
+            for count in [calls, clock_reads, batches] {
+                count.store(0, Relaxed);
+            }
+        }
+
+        if counter.fetch_add(1, Relaxed) % batch == batch - 1 && !self.machine().is_locked() {
+            let factor = 2_u32.saturating_pow(batches.fetch_add(1, Relaxed) as u32);
+            self.spend((CALL_TIME * batch as u32 * factor).min(LONGEST_PAUSE));
+            since.store(now(), Relaxed);
+        }
+    }
+
+    /// Ends a call that may have changed the disk. It is paid for at once, so that a fault can come before the next.
+    pub(super) fn pay_for_change(&self) {
+        if self.machine().lock().disk.has_event && !self.machine().config().is_of_old_case() {
+            self.spend(CALL_TIME);
+        }
+    }
+
+    /// Ends a write. On a busy machine its thread may now lose the processor for longer than an answer takes.
+    pub(super) fn may_stall(&self) {
+        let (process, system) = (&self.process, self.machine().system());
+        let is_busy = system.has_stalls
+            && process.seed.is_multiple_of(2)
+            && !self.machine().config().is_of_old_case();
+        // A single thread has no other to race with.
+        if !is_busy || process.started.load(Relaxed) < 2 || std::thread::panicking() {
+            return;
+        }
+
+        let bits = Digest::of(&(process.seed, process.writes.fetch_add(1, Relaxed)));
+        if bits.is_multiple_of(STALL_ODDS) {
+            let time = Duration::from_nanos(
+                bits % (system.timescale().as_nanos() / STALLS_IN_A_TIMESCALE),
+            );
+            tell(|| format!("has a thread that stalls for {time:.1?} after a write"));
+            self.spend(time);
+        }
+    }
+
+    fn spend(&self, time: Duration) {
+        // A panic ends the process with this step, so what its destructors write must be within that.
+        if self.is_kernel() || std::thread::panicking() && time == CALL_TIME {
+            return;
+        }
+        self.process.spending.fetch_add(1, Relaxed);
+        self.pause(time);
+        self.process.spending.fetch_sub(1, Relaxed);
+        self.process.spent.fetch_add(time.as_nanos() as u64, Relaxed);
+    }
+}

@@ -1,0 +1,394 @@
+//! The descriptors of a process, and the calls that apply to several kinds of them.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::AtomicI32;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use synod_tracer::Error::{Errno, Real, Refused};
+use synod_tracer::libc::*;
+use synod_tracer::{
+    Clock, Descriptors, Error, FIRST_FD, Fd, Files as _, MOST_DESCRIPTORS, Result, Schedule,
+    Sockets as _, Threads as _,
+};
+
+use super::counter::Counter;
+use super::epoll::Epoll;
+use super::files::File;
+use super::interfaces::Netlink;
+use super::pipes::End;
+use super::process::Process;
+use super::socket::Socket;
+use super::threads::{MOST_GENERATED_BYTES, Thread};
+use crate::lock;
+
+/// What one or more descriptors stand for.
+pub(super) struct Description {
+    pub(super) kind: Kind,
+    flags: AtomicI32,
+}
+
+pub(super) enum Kind {
+    Socket(Mutex<Socket>),
+    File(Mutex<File>),
+    Epoll(Epoll),
+    Counter(Arc<Mutex<Counter>>),
+    Pipe(End),
+    Netlink(Mutex<Netlink>),
+    /// `/dev/urandom`.
+    Random,
+    /// `/dev/null`.
+    Null,
+    /// `/dev/zero`.
+    Zero,
+    /// The standard output of a program, or with 1 its standard error.
+    Output(usize),
+    /// A duplicate of a real descriptor, such as tokio's pipe for signals. It is never ready.
+    Real(Fd),
+}
+
+impl Description {
+    pub(super) fn flags(&self) -> i32 {
+        self.flags.load(Relaxed)
+    }
+
+    pub(super) fn is_blocking(&self) -> bool {
+        self.flags() & O_NONBLOCK == 0
+    }
+
+    /// Its events, in the bits that `poll` and `epoll` share. Its next change wakes the caller.
+    pub(super) fn watch(&self, cx: &Context<'_>) -> i32 {
+        match &self.kind {
+            Kind::Socket(socket) => lock(socket).watch(cx),
+            Kind::Counter(counter) => lock(counter).watch(cx),
+            Kind::Pipe(end) => end.watch(cx),
+            Kind::Netlink(socket) => lock(socket).watch(cx),
+            Kind::File(_) | Kind::Random | Kind::Null | Kind::Zero => EPOLLIN | EPOLLOUT,
+            Kind::Output(_) => EPOLLOUT,
+            Kind::Epoll(_) | Kind::Real(_) => 0,
+        }
+    }
+}
+
+/// The ranges of descriptors that running processes have, or in which an ended one has left some open.
+static TAKEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+
+/// That of a program begins at 0.
+#[derive(Default)]
+pub(super) struct Table {
+    range: Option<u16>,
+    first: Fd,
+    open: Vec<Option<Arc<Description>>>,
+}
+
+impl Table {
+    /// Each node and boot has its own range, so that a descriptor which a static has kept is recognised as foreign.
+    pub(super) fn new(seed: u64) -> Self {
+        let mut taken = lock(&TAKEN);
+        let free = (0..=u16::MAX)
+            .map(|step| step.wrapping_add(seed as u16))
+            .find(|range| taken.insert(*range));
+        let range = free.unwrap_or(seed as u16);
+        Self {
+            range: Some(range),
+            first: FIRST_FD + Fd::from(range) * MOST_DESCRIPTORS as Fd,
+            open: Vec::new(),
+        }
+    }
+
+    fn place(&mut self, fd: Fd) -> Option<&mut Option<Arc<Description>>> {
+        self.open.get_mut(usize::try_from(fd.checked_sub(self.first)?).ok()?)
+    }
+
+    fn get(&mut self, fd: Fd) -> Option<Arc<Description>> {
+        self.place(fd)?.clone()
+    }
+
+    pub(super) fn remove(&mut self, fd: Fd) -> Option<Arc<Description>> {
+        self.place(fd)?.take()
+    }
+
+    fn insert(&mut self, description: Arc<Description>, lowest: Fd) -> Result<Fd> {
+        let mut place = (lowest.max(self.first) - self.first) as usize;
+        while self.open.get(place).is_some_and(Option::is_some) {
+            place += 1;
+        }
+        if place >= MOST_DESCRIPTORS || lowest < 0 {
+            return Err(Errno(EMFILE));
+        }
+        self.open.resize(self.open.len().max(place + 1), None);
+        self.open[place] = Some(description);
+        Ok(self.first + place as Fd)
+    }
+
+    pub(super) fn descriptions(&self) -> impl Iterator<Item = &Arc<Description>> {
+        self.open.iter().flatten()
+    }
+
+    pub(super) fn numbers(&self) -> impl Iterator<Item = usize> {
+        (0..self.open.len()).filter(|place| self.open[*place].is_some())
+    }
+
+    /// After an exit, what is open belongs to a thread that never runs again, and a repetition needs the same numbers.
+    pub(super) fn close_all(&mut self, has_exited: bool) {
+        if let Some(range) = self.range
+            && (has_exited || self.descriptions().next().is_none())
+        {
+            lock(&TAKEN).remove(&range);
+        }
+        self.open = Vec::new();
+    }
+}
+
+fn opened_outside() -> Error {
+    Refused(
+        "with a real file or socket that was opened outside the node. Open it within the node"
+            .to_owned(),
+    )
+}
+
+impl Thread {
+    /// Leaves a call that changes nothing to glibc, if its descriptor is real.
+    pub(super) fn pass_real(&self, fd: Fd) -> Result {
+        if fd < FIRST_FD && !self.is_of_program() { Err(Real) } else { Ok(()) }
+    }
+
+    pub(super) fn add(&self, kind: Kind, flags: i32) -> Result<Fd> {
+        lock(&self.process.descriptors)
+            .insert(Arc::new(Description { kind, flags: AtomicI32::new(flags) }), 0)
+    }
+
+    pub(super) fn description(&self, fd: Fd) -> Result<Arc<Description>> {
+        let mut table = lock(&self.process.descriptors);
+        match table.get(fd) {
+            Some(description) if matches!(description.kind, Kind::Real(3..)) => Err(opened_outside()),
+            Some(description) => Ok(description),
+            None if self.is_of_program() => Err(Errno(EBADF)),
+            None if fd <= STDERR_FILENO => Err(Real),
+            None if fd < FIRST_FD => Err(opened_outside()),
+            None if table.place(fd).is_some() => Err(Errno(EBADF)),
+            None => Err(Refused(
+                "with a file or socket of another node, boot or run. A static or a captured variable has kept it".to_owned(),
+            )),
+        }
+    }
+
+    /// Polls once, or until there is a result if the descriptor blocks.
+    pub(super) fn transfer<T>(
+        &self,
+        blocks: bool,
+        timeout: Option<Duration>,
+        mut poll: impl FnMut(&Context<'_>) -> Poll<Result<T>>,
+    ) -> Result<T> {
+        self.delay();
+        self.preempt()?;
+        if !blocks {
+            let Poll::Ready(result) = poll(&Context::from_waker(std::task::Waker::noop())) else {
+                return Err(Errno(EAGAIN));
+            };
+            return result;
+        }
+
+        let mut poll = |cx: &Context<'_>| {
+            if self.has_crashed() { Poll::Ready(self.fail_after_crash(EIO)) } else { poll(cx) }
+        };
+        // A connection has an `ETIMEDOUT` of its own, which must reach the caller.
+        match self.block_until_signal(timeout, |cx| poll(cx).map(Ok)) {
+            Err(Errno(ETIMEDOUT)) => Err(Errno(EAGAIN)),
+            result => result?,
+        }
+    }
+}
+
+/// Wakes the runtime of another node, if that still runs. Nodes that share a channel of tokio call each other's wakers.
+fn wake_foreign(fd: Fd) {
+    for process in Process::all() {
+        if let Some(description) = lock(&process.descriptors).get(fd)
+            && let Kind::Counter(counter) = &description.kind
+        {
+            lock(counter).add(1);
+        }
+    }
+}
+
+impl Descriptors for Thread {
+    fn read(&self, fd: Fd, most: usize) -> Result<Vec<u8>> {
+        let description = self.description(fd)?;
+        match &description.kind {
+            Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => Ok(self.receive(fd, most, 0)?.0),
+            Kind::File(_) => self.read_file(fd, most, None),
+            Kind::Counter(counter) => self.transfer(description.is_blocking(), None, |cx| {
+                lock(counter).poll_take(cx).map(|count| Ok(count.to_ne_bytes().to_vec()))
+            }),
+            Kind::Random => Ok(self.random(most)),
+            Kind::Zero => Ok(vec![0; most.min(MOST_GENERATED_BYTES)]),
+            Kind::Null | Kind::Real(_) => Ok(Vec::new()),
+            Kind::Output(_) => Err(Errno(EBADF)),
+            Kind::Epoll(_) => Err(Errno(EINVAL)),
+        }
+    }
+
+    fn write(&self, fd: Fd, bytes: &[u8]) -> Result<usize> {
+        let description = match self.description(fd) {
+            Err(_) if fd >= FIRST_FD && bytes == 1_u64.to_ne_bytes() => {
+                wake_foreign(fd);
+                return Ok(bytes.len());
+            }
+            found => found?,
+        };
+        match &description.kind {
+            Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => {
+                return self.send(fd, bytes, 0, None);
+            }
+            Kind::File(_) => return self.write_file(fd, bytes, None),
+            Kind::Counter(counter) => {
+                lock(counter).add(u64::from_ne_bytes(*bytes.first_chunk().ok_or(Errno(EINVAL))?));
+            }
+            Kind::Real(_) => std::io::Write::write_all(&mut std::io::stderr(), bytes)?,
+            Kind::Output(stream) => self.print(*stream, bytes),
+            Kind::Random | Kind::Null | Kind::Zero => {}
+            Kind::Epoll(_) => return Err(Errno(EINVAL)),
+        }
+        Ok(bytes.len())
+    }
+
+    fn close(&self, fd: Fd) -> Result {
+        self.pass_real(fd)?;
+        // A waker of another node or run may close what that had.
+        let Some(closed) = lock(&self.process.descriptors).place(fd).map(Option::take) else {
+            return if self.is_of_program() { Err(Errno(EBADF)) } else { Ok(()) };
+        };
+        match Arc::into_inner(closed.ok_or(Errno(EBADF))?).map(|last| last.kind) {
+            Some(Kind::Socket(socket)) => self.close_socket(socket),
+            other => drop(other),
+        }
+        Ok(())
+    }
+
+    fn duplicate(&self, fd: Fd, lowest: Fd) -> Result<Fd> {
+        if self.pass_real(fd).is_err() {
+            return self.add(Kind::Real(fd), O_RDWR);
+        }
+        let description = self.description(fd)?;
+        lock(&self.process.descriptors).insert(description, lowest)
+    }
+
+    fn flags(&self, fd: Fd) -> Result<i32> {
+        Ok(self.description(fd)?.flags())
+    }
+
+    fn set_flags(&self, fd: Fd, flags: i32) -> Result {
+        const CHANGEABLE: i32 = O_NONBLOCK | O_APPEND;
+        let description = self.description(fd)?;
+        description.flags.store(description.flags() & !CHANGEABLE | flags & CHANGEABLE, Relaxed);
+        Ok(())
+    }
+
+    fn event(&self, count: u64, flags: i32) -> Result<Fd> {
+        self.add(
+            Kind::Counter(Counter::event(count, flags & EFD_SEMAPHORE != 0)),
+            O_RDWR | flags & O_NONBLOCK,
+        )
+    }
+
+    fn timer(&self, clock: Clock, flags: i32) -> Result<Fd> {
+        self.add(Kind::Counter(lock(&self.process.timers).add(clock)), flags)
+    }
+
+    fn schedule(&self, fd: Fd, new: Option<Schedule>, is_absolute: bool) -> Result<Schedule> {
+        let Kind::Counter(timer) = &self.description(fd)?.kind else { return Err(Errno(EINVAL)) };
+        let clock = lock(timer).clock.ok_or(Errno(EINVAL))?;
+        let (reading, now) = (self.now(clock), self.process.scheduler.now());
+
+        let before = lock(timer).schedule(now);
+        if let Some(new) = new {
+            lock(timer).arm(new, if is_absolute { reading } else { Duration::ZERO }, now);
+        }
+        Ok(before)
+    }
+
+    fn pair(&self, socket_type: Option<i32>, flags: i32) -> Result<[Fd; 2]> {
+        let [first, second] = End::pair(socket_type).map(Kind::Pipe);
+        let modes = if socket_type.is_some() { [O_RDWR; 2] } else { [O_RDONLY, O_WRONLY] };
+        Ok([self.add(first, modes[0] | flags)?, self.add(second, modes[1] | flags)?])
+    }
+
+    fn readable(&self, fd: Fd) -> Result<usize> {
+        self.preempt()?;
+        match &self.description(fd)?.kind {
+            Kind::Socket(socket) => Ok(lock(socket).readable()),
+            Kind::Pipe(end) => Ok(end.readable()),
+            Kind::File(_) => Ok(self
+                .status(fd)?
+                .length
+                .saturating_sub(self.seek(fd, std::io::SeekFrom::Current(0))?)
+                as usize),
+            _ => Err(Errno(ENOTTY)),
+        }
+    }
+
+    fn pipe_size(&self, fd: Fd, new: Option<usize>) -> Result<usize> {
+        match &self.description(fd)?.kind {
+            Kind::Pipe(end) if end.socket_type.is_none() => end.pipe_size(new),
+            _ => Err(Errno(EBADF)),
+        }
+    }
+
+    fn epoll(&self) -> Result<Fd> {
+        self.add(Kind::Epoll(Epoll::default()), 0)
+    }
+
+    fn watch(&self, epoll: Fd, operation: i32, fd: Fd, interest: Option<epoll_event>) -> Result {
+        let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
+        let Some(interest) = interest else { return epoll.remove(fd) };
+        let own = lock(&self.process.descriptors).get(fd);
+        let watched = own.map_or_else(|| self.description(fd), Ok)?;
+        match watched.kind {
+            Kind::File(_) | Kind::Null => Err(Errno(EPERM)),
+            Kind::Epoll(_) => {
+                Err(Refused("but one `epoll` within another is not simulated".to_owned()))
+            }
+            _ => epoll.set(fd, &watched, interest, operation == EPOLL_CTL_ADD),
+        }
+    }
+
+    fn events(
+        &self,
+        epoll: Fd,
+        most: usize,
+        timeout: Option<Duration>,
+    ) -> Result<Vec<epoll_event>> {
+        let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
+        self.count_call();
+        let result = self.block_until_signal(timeout, |cx| {
+            // A worker of tokio answers a panic with an abort.
+            let is_worker =
+                || std::thread::current().name().is_some_and(|name| name.starts_with("tokio-"));
+            if self.must_unwind() && !is_worker() {
+                Poll::Ready(self.fail_after_crash(EINVAL))
+            } else {
+                epoll.poll(most, cx).map(Ok)
+            }
+        });
+        if matches!(result, Err(Errno(ETIMEDOUT))) { Ok(Vec::new()) } else { result }
+    }
+
+    fn poll(&self, all: &mut [pollfd], timeout: Option<Duration>) -> Result<usize> {
+        let result = self.transfer(true, timeout, |cx| {
+            for entry in all.iter_mut() {
+                entry.revents = match self.description(entry.fd) {
+                    _ if entry.fd < 0 => 0,
+                    Err(Errno(EBADF)) => POLLNVAL,
+                    found => found?.watch(cx) as i16 & (entry.events | POLLERR | POLLHUP),
+                };
+            }
+            match all.iter().filter(|entry| entry.revents != 0).count() {
+                0 => Poll::Pending,
+                ready => Poll::Ready(Ok(ready)),
+            }
+        });
+        if result == Err(Errno(EAGAIN)) { Ok(0) } else { result }
+    }
+}

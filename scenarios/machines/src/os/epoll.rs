@@ -1,0 +1,113 @@
+//! `epoll`, on which tokio waits.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, Weak};
+use std::task::{Context, Poll, Wake, Waker};
+
+use synod_tracer::Error::Errno;
+use synod_tracer::libc::{EEXIST, ENOENT, EPOLLERR, EPOLLET, EPOLLHUP, EPOLLONESHOT, epoll_event};
+use synod_tracer::{Fd, Result};
+
+use super::descriptors::Description;
+use crate::lock;
+use crate::machine::{wait, wake};
+
+#[derive(Default)]
+pub(super) struct Epoll {
+    interests: Mutex<BTreeMap<Fd, Interest>>,
+    changes: Arc<Mutex<Changes>>,
+}
+
+struct Interest {
+    /// Closing a descriptor ends the interest in it.
+    description: Weak<Description>,
+    wanted: epoll_event,
+    edge: Waker,
+    /// False after the one event of `EPOLLONESHOT`.
+    is_armed: bool,
+}
+
+/// The descriptors that may have events, and the threads that wait for some.
+#[derive(Default)]
+struct Changes {
+    fds: BTreeSet<Fd>,
+    /// Where the next call goes on if the last had no room for all events, so that none starves.
+    resume_at: Fd,
+    waiting: Vec<Waker>,
+}
+
+impl Changes {
+    fn take_next(&mut self) -> Option<Fd> {
+        let next = self.fds.range(self.resume_at..).next().or(self.fds.first()).copied();
+        self.resume_at = next.map_or(0, |fd| fd.saturating_add(1));
+        self.fds.take(&next?)
+    }
+}
+
+/// The waker that a descriptor calls when it changes.
+struct Edge(Fd, Arc<Mutex<Changes>>);
+
+impl Wake for Edge {
+    fn wake(self: Arc<Self>) {
+        let mut changes = lock(&self.1);
+        changes.fds.insert(self.0);
+        wake(&mut changes.waiting);
+    }
+}
+
+impl Epoll {
+    pub(super) fn set(
+        &self,
+        fd: Fd,
+        description: &Arc<Description>,
+        wanted: epoll_event,
+        is_new: bool,
+    ) -> Result {
+        let is_known = lock(&self.interests)
+            .get(&fd)
+            .is_some_and(|known| known.description.as_ptr() == Arc::as_ptr(description));
+        if is_known == is_new {
+            return Err(Errno(if is_new { EEXIST } else { ENOENT }));
+        }
+
+        let edge = Waker::from(Arc::new(Edge(fd, Arc::clone(&self.changes))));
+        edge.wake_by_ref();
+        lock(&self.interests).insert(
+            fd,
+            Interest { description: Arc::downgrade(description), wanted, edge, is_armed: true },
+        );
+        Ok(())
+    }
+
+    pub(super) fn remove(&self, fd: Fd) -> Result {
+        lock(&self.interests).remove(&fd).map(drop).ok_or(Errno(ENOENT))
+    }
+
+    pub(super) fn poll(&self, most: usize, cx: &Context<'_>) -> Poll<Vec<epoll_event>> {
+        let mut interests = lock(&self.interests);
+        let (mut events, mut level_triggered) = (Vec::new(), Vec::new());
+        while events.len() < most {
+            let Some(fd) = lock(&self.changes).take_next() else { break };
+            let Some(interest) = interests.get_mut(&fd).filter(|it| it.is_armed) else { continue };
+            let Some(description) = interest.description.upgrade() else { continue };
+
+            let wanted = interest.wanted.events as i32;
+            let ready = description.watch(&Context::from_waker(&interest.edge))
+                & (wanted | EPOLLERR | EPOLLHUP);
+            if ready == 0 {
+                continue;
+            }
+
+            events.push(epoll_event { events: ready as u32, ..interest.wanted });
+            if wanted & EPOLLONESHOT != 0 {
+                interest.is_armed = false;
+            } else if wanted & EPOLLET == 0 {
+                level_triggered.push(fd);
+            }
+        }
+
+        let mut changes = lock(&self.changes);
+        changes.fds.extend(level_triggered);
+        if events.is_empty() { wait(&mut changes.waiting, cx) } else { Poll::Ready(events) }
+    }
+}

@@ -1,0 +1,113 @@
+//! Advisory locks on files. Those of `flock` and those of `fcntl` do not see each other.
+
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
+
+use synod_tracer::Error::Errno;
+use synod_tracer::libc::{EINVAL, F_UNLCK, F_WRLCK};
+use synod_tracer::{Fd, RangeLock, Result};
+
+use super::descriptors::Kind;
+use super::threads::Thread;
+use crate::lock;
+use crate::machine::{wait, wake};
+
+#[derive(Clone, Copy)]
+pub(super) enum Family {
+    Flock,
+    Fcntl,
+}
+
+/// The locks of one family that were taken through one open file, and the threads that wait for their end.
+#[derive(Default)]
+pub(super) struct Held {
+    ranges: Vec<RangeLock>,
+    waiting: Vec<Waker>,
+}
+
+impl Held {
+    fn release(&mut self, freed: RangeLock) {
+        for held in std::mem::take(&mut self.ranges) {
+            if held.is_of_process != freed.is_of_process {
+                self.ranges.push(held);
+                continue;
+            }
+            let before = RangeLock { end: held.end.min(freed.start), ..held };
+            let after = RangeLock { start: held.start.max(freed.end), ..held };
+            self.ranges.extend([before, after].into_iter().filter(|rest| rest.start < rest.end));
+        }
+        wake(&mut self.waiting);
+    }
+}
+
+impl Drop for Held {
+    fn drop(&mut self) {
+        wake(&mut self.waiting);
+    }
+}
+
+impl Thread {
+    /// Visits the locks of each opening of a file, and says whether that is the one of this descriptor.
+    fn for_each_held(
+        &self,
+        fd: Fd,
+        family: Family,
+        mut visit: impl FnMut(&mut Held, bool),
+    ) -> Result {
+        let own = self.description(fd)?;
+        let Kind::File(file) = &own.kind else { return Err(Errno(EINVAL)) };
+        let identity = lock(file).identity();
+
+        for other in lock(&self.process.descriptors).descriptions() {
+            if let Kind::File(file) = &other.kind
+                && lock(file).identity() == identity
+            {
+                visit(&mut lock(file).locks[family as usize], Arc::ptr_eq(other, &own));
+            }
+        }
+        Ok(())
+    }
+
+    /// A lock that is in the way. Its end wakes the caller.
+    pub(super) fn conflict(
+        &self,
+        fd: Fd,
+        family: Family,
+        wanted: RangeLock,
+        cx: &Context<'_>,
+    ) -> Result<Option<RangeLock>> {
+        let mut found = None;
+        self.for_each_held(fd, family, |held, is_own| {
+            for other in &held.ranges {
+                let has_same_owner =
+                    other.is_of_process == wanted.is_of_process && (is_own || other.is_of_process);
+                let overlaps = other.start < wanted.end && wanted.start < other.end;
+                if overlaps && !has_same_owner && [other.kind, wanted.kind].contains(&F_WRLCK) {
+                    found = found.or(Some(*other));
+                    let _ = wait::<()>(&mut held.waiting, cx);
+                }
+            }
+        })?;
+        Ok(found)
+    }
+
+    pub(super) fn poll_lock(
+        &self,
+        fd: Fd,
+        family: Family,
+        wanted: RangeLock,
+        cx: &Context<'_>,
+    ) -> Poll<Result> {
+        if wanted.kind != F_UNLCK && self.conflict(fd, family, wanted, cx)?.is_some() {
+            return Poll::Pending;
+        }
+        Poll::Ready(self.for_each_held(fd, family, |held, is_own| {
+            if is_own || wanted.is_of_process {
+                held.release(wanted);
+            }
+            if is_own && wanted.kind != F_UNLCK {
+                held.ranges.push(wanted);
+            }
+        }))
+    }
+}

@@ -1,0 +1,159 @@
+//! The Unix sockets of a program that are made without a peer. Servers listen on one for their tools, or for themselves.
+//!
+//! Each is made as a pair. `connect` hands the other end to a listener, which only the same process can have.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt as _;
+use std::path::Path;
+use std::sync::{Arc, Mutex, Weak};
+use std::task::{Context, Poll, Waker};
+
+use synod_tracer::Error::{Errno, Refused};
+use synod_tracer::libc::*;
+use synod_tracer::{At, Fd, Result};
+
+use super::descriptors::{Description, Kind};
+use super::pipes::End;
+use super::threads::Thread;
+use crate::disk::{Inode, shown};
+use crate::lock;
+use crate::logs::tell;
+use crate::machine::{wait, wake};
+
+/// What a socket is bound to.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Place {
+    File(Inode),
+    /// A name that begins with a zero is on no disk.
+    Abstract(Vec<u8>),
+}
+
+/// The sockets of a process that have a name.
+pub(super) type Bound = BTreeMap<Place, Weak<Mutex<Naming>>>;
+
+/// What an end of a pair has beyond its buffers.
+#[derive(Default)]
+pub(super) struct Naming {
+    /// Its own name and that of its peer, as their bytes of `sun_path`.
+    pub(super) names: [Vec<u8>; 2],
+    /// The other end, until it connects.
+    peer: Option<Box<End>>,
+    /// The connections that wait, if it listens.
+    backlog: Option<VecDeque<End>>,
+    is_of_datagrams: bool,
+    waiting: Vec<Waker>,
+}
+
+impl Naming {
+    pub(super) const fn is_unconnected(&self) -> bool {
+        self.peer.is_some()
+    }
+
+    pub(super) const fn listens(&self) -> bool {
+        self.backlog.is_some()
+    }
+
+    /// The events of a listener.
+    pub(super) fn watch(&mut self, cx: &Context<'_>) -> Option<i32> {
+        if self.is_unconnected() {
+            let _ = wait::<()>(&mut self.waiting, cx);
+        }
+        Some(if self.backlog.as_ref()?.is_empty() { 0 } else { EPOLLIN })
+    }
+
+    pub(super) fn listen(&mut self) -> Result {
+        if self.names[0].is_empty() || !self.is_unconnected() {
+            return Err(Errno(EINVAL));
+        }
+        self.backlog.get_or_insert_default();
+        Ok(())
+    }
+
+    pub(super) fn poll_accept(&mut self, cx: &Context<'_>) -> Poll<Result<End>> {
+        match self.backlog.as_mut().ok_or(Errno(EINVAL))?.pop_front() {
+            Some(end) => Poll::Ready(Ok(end)),
+            None => wait(&mut self.waiting, cx),
+        }
+    }
+}
+
+fn naming_of(description: &Description) -> Result<&Arc<Mutex<Naming>>> {
+    match &description.kind {
+        Kind::Pipe(end) if end.socket_type.is_some() => Ok(&end.naming),
+        Kind::Socket(_) => Err(Errno(EAFNOSUPPORT)),
+        _ => Err(Errno(ENOTSOCK)),
+    }
+}
+
+/// `None` for an abstract name.
+fn path_in(name: &[u8]) -> Option<At<'_>> {
+    let bytes = name.split(|byte| *byte == 0).next().filter(|bytes| !bytes.is_empty())?;
+    Some(At(AT_FDCWD, Path::new(OsStr::from_bytes(bytes))))
+}
+
+impl Thread {
+    pub(super) fn unix_socket(&self, socket_type: i32, flags: i32) -> Result<Fd> {
+        let [own, peer] = End::pair(Some(socket_type));
+        let is_of_datagrams = socket_type == SOCK_DGRAM;
+        *lock(&own.naming) =
+            Naming { peer: Some(Box::new(peer)), is_of_datagrams, ..Naming::default() };
+        self.add(Kind::Pipe(own), O_RDWR | flags & SOCK_NONBLOCK)
+    }
+
+    pub(super) fn bind_to_name(&self, fd: Fd, name: &[u8]) -> Result {
+        let description = self.description(fd)?;
+        let naming = naming_of(&description)?;
+        if !lock(naming).names[0].is_empty() {
+            return Err(Errno(EINVAL));
+        }
+
+        let (place, own_name) = match path_in(name) {
+            Some(at) => {
+                let made = self.create_special(at, S_IFSOCK);
+                let (path, inode) =
+                    if made == Err(Errno(EEXIST)) { Err(Errno(EADDRINUSE)) } else { made }?;
+                tell(|| format!("creates the socket {}", shown(&path)));
+                (Place::File(inode), [at.1.as_os_str().as_bytes(), &[0]].concat())
+            }
+            None => (Place::Abstract(name.to_vec()), name.to_vec()),
+        };
+
+        let mut bound = lock(&self.program().bound);
+        if bound.get(&place).is_some_and(|other| other.strong_count() > 0) {
+            return Err(Errno(EADDRINUSE));
+        }
+        bound.insert(place, Arc::downgrade(naming));
+        lock(naming).names[0] = own_name;
+        Ok(())
+    }
+
+    pub(super) fn connect_to_name(&self, fd: Fd, name: &[u8]) -> Result {
+        let description = self.description(fd)?;
+        let naming = naming_of(&description)?;
+        let place = match path_in(name) {
+            // A real socket at that path has no inode on the node's disk, so it is never reached.
+            Some(at) => Place::File(self.entry(&self.key(at)?)?.inode()),
+            None => Place::Abstract(name.to_vec()),
+        };
+
+        let listener = lock(&self.program().bound).get(&place).and_then(Weak::upgrade);
+        let listener = listener.filter(|it| !Arc::ptr_eq(it, naming)).ok_or(Errno(ECONNREFUSED))?;
+        let (mut own, mut listener) = (lock(naming), lock(&listener));
+        if listener.is_of_datagrams {
+            return Err(Refused(
+                "but datagrams to a named Unix socket are not simulated".to_owned(),
+            ));
+        }
+        if !listener.listens() {
+            return Err(Errno(ECONNREFUSED));
+        }
+
+        let peer = own.peer.take().ok_or(Errno(EISCONN))?;
+        own.names[1].clone_from(&listener.names[0]);
+        lock(&peer.naming).names = [own.names[1].clone(), own.names[0].clone()];
+        listener.backlog.get_or_insert_default().push_back(*peer);
+        wake(&mut listener.waiting);
+        Ok(())
+    }
+}

@@ -1,0 +1,293 @@
+//! What a path means to a node. Its own disk lies over the real one, of which it only ever reads.
+//!
+//! Before a node changes or removes a real file, it gets a durable copy. From then on it sees only its own disk there.
+
+use std::collections::BTreeSet;
+use std::ffi::OsString;
+use std::fs;
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use sim_core::time::Time;
+use synod_tracer::Error::{Errno, Refused};
+use synod_tracer::libc::*;
+use synod_tracer::{Result, Status, memory_file};
+
+use super::system_files::is_described;
+use super::threads::Thread;
+use crate::disk::{Change, DIRECTORY, Inode, identity, is_within, shown};
+use crate::logs::tell;
+
+/// std reads the processors of a container from this, which would differ between machines.
+const CGROUPS: &str = "/proc/self/cgroup";
+
+/// Where libraries look for their configuration, mostly once in a program.
+pub(super) fn is_of_system(path: &Path) -> bool {
+    ["/proc", "/sys", "/etc", "/usr", "/lib"].iter().any(|root| is_within(path, Path::new(root)))
+}
+
+/// What is at a path.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Entry {
+    Directory,
+    File(Inode),
+    RealFile { length: u64, mode: u32, modified: Option<Time> },
+}
+
+impl Entry {
+    pub(super) const fn inode(self) -> Inode {
+        if let Self::File(inode) = self { inode } else { DIRECTORY }
+    }
+}
+
+impl Thread {
+    pub(super) fn absolute(&self, key: &Path) -> PathBuf {
+        self.machine().system().directory.join(key).components().collect()
+    }
+
+    /// The real path, unless the node has replaced it.
+    fn real(&self, key: &Path) -> Option<PathBuf> {
+        let is_hidden = self.machine().lock().disk.image.hides(key);
+        match &self.process.program {
+            _ if key == CGROUPS || is_hidden => None,
+            // The real files there tell of the test's process and of the real machine, and change all the time.
+            Some(program) if is_described(key) => {
+                self.system_link(key).filter(|target| *target == program.executable)
+            }
+            _ => Some(self.absolute(key)),
+        }
+    }
+
+    /// Whether a path belongs to the system, or to the runtime or the libraries of a program. Stories and notes leave those out.
+    fn is_installed(&self, key: &Path) -> bool {
+        let Some(program) = &self.process.program else { return false };
+        let bin = program.executable.parent().filter(|folder| folder.ends_with("bin"));
+        let prefix = bin.and_then(Path::parent).filter(|prefix| prefix.parent().is_some());
+        let is_of_library = |text: &str| {
+            ["site-packages/", "node_modules/", ".so."].iter().any(|it| text.contains(it))
+        };
+        is_of_system(key)
+            || prefix.is_some_and(|prefix| is_within(key, prefix))
+            || key.to_str().is_some_and(is_of_library)
+    }
+
+    /// Whether a missing file is one of the many for which a runtime looks, in its own folders or above the project.
+    pub(super) fn is_lookup(&self, key: &Path) -> bool {
+        let is_above = key.has_root()
+            && key
+                .parent()
+                .is_some_and(|folder| self.machine().system().directory.starts_with(folder));
+        self.is_installed(key) || self.is_of_program() && is_above
+    }
+
+    /// Whether a path is one of `/proc` or `/sys` that the machine of a program makes up.
+    fn is_made_up(&self, key: &Path) -> bool {
+        self.is_of_program() && is_described(key) && !self.machine().lock().disk.image.hides(key)
+    }
+
+    fn made_up_entry(&self, key: &Path) -> Result<Entry> {
+        if !self.system_names(key).is_empty() {
+            Ok(Entry::Directory)
+        } else if self.is_system_file(key) || self.system_link(key).is_some() {
+            Ok(Entry::RealFile { length: 0, mode: 0o444, modified: None })
+        } else {
+            Err(Errno(ENOENT))
+        }
+    }
+
+    /// The metadata of a symbolic link that the node has made, or that its `/proc` has. Real ones are always followed.
+    pub(super) fn status_of_link(&self, key: &Path) -> Option<Status> {
+        let made_up = || if self.is_made_up(key) { self.system_link(key) } else { None };
+        let length = self.own_link(key).or_else(made_up)?.as_os_str().len() as u64;
+        Some(Status {
+            kind: S_IFLNK,
+            mode: 0o777,
+            length,
+            ..self.status_of(key, self.entry(key).ok()?)
+        })
+    }
+
+    /// Where a symbolic link leads.
+    pub(super) fn target_of(&self, key: &Path) -> Result<PathBuf> {
+        self.entry(key)?;
+        if let Some(target) = self.own_link(key) {
+            return Ok(target);
+        }
+        if self.is_made_up(key) {
+            return self.system_link(key).ok_or(Errno(EINVAL));
+        }
+        fs::read_link(self.real(key).ok_or(Errno(EINVAL))?).map_err(|_| Errno(EINVAL))
+    }
+
+    pub(super) fn entry(&self, key: &Path) -> Result<Entry> {
+        let state = self.machine().lock();
+        match state.disk.image.get(key) {
+            Some(DIRECTORY) => return Ok(Entry::Directory),
+            Some(inode) => return Ok(Entry::File(inode)),
+            None if state.disk.image.is_below_file(key) => return Err(Errno(ENOTDIR)),
+            None => drop(state),
+        }
+
+        let real = match self.real(key) {
+            Some(path) => fs::metadata(path)?,
+            None if self.is_made_up(key) => return self.made_up_entry(key),
+            None => return Err(Errno(ENOENT)),
+        };
+        if real.is_dir() {
+            return Ok(Entry::Directory);
+        }
+
+        // True times differ between checkouts. But without those of its sources, Python would compile them at each boot.
+        let is_compiled = || {
+            key.extension().is_some_and(|it| it == "py")
+                && self.absolute(key).with_file_name("__pycache__").is_dir()
+        };
+        let has_time = self.is_of_program() && (key.has_root() || is_compiled());
+        let modified =
+            has_time.then(|| Time::from_nanos(u64::from(real.mtime() as u32) * 1_000_000_000));
+        let mode = if self.is_of_program() && real.mode() & S_IXUSR != 0 { 0o755 } else { 0o644 };
+        Ok(Entry::RealFile { length: real.len(), mode, modified })
+    }
+
+    pub(super) fn status_of(&self, key: &Path, entry: Entry) -> Status {
+        let disk = &self.machine().lock().disk;
+        let (kind, mode, links, length) = match entry {
+            Entry::Directory => (S_IFDIR, 0o755, 1, 0),
+            Entry::RealFile { length, mode, .. } => (S_IFREG, mode, 1, length),
+            Entry::File(inode) => {
+                (S_IFREG, 0o644, disk.image.links(inode), disk.image.contents(inode).length())
+            }
+        };
+
+        let inode = identity(key, entry.inode());
+        let mut own = disk.attributes.get(&inode).copied().unwrap_or_default();
+        if let Entry::RealFile { modified, .. } = entry {
+            own.modified = own.modified.or(modified);
+        }
+        let start = self.machine().system().dated(crate::system::START);
+        let [created, modified] = [own.created, own.modified]
+            .map(|time| Duration::from_nanos(time.unwrap_or(start).as_nanos()));
+        let is_of_user = !key.has_root() || !is_of_system(key) && disk.image.hides(key);
+        let user = self.process.program.as_ref().filter(|_| is_of_user).map(|it| it.user);
+        let (mode, owner) = (own.mode.unwrap_or(mode), own.owner.or(user).unwrap_or_default());
+        Status {
+            kind: own.kind.unwrap_or(kind),
+            inode,
+            length,
+            mode,
+            owner,
+            links,
+            created,
+            modified,
+        }
+    }
+
+    pub(super) fn open_real(&self, key: &Path) -> Result<fs::File> {
+        if self.is_made_up(key)
+            && let Some(text) = self.system_file(key)
+        {
+            let file = memory_file()?;
+            file.write_all_at(text.as_bytes(), 0)?;
+            return Ok(file);
+        }
+
+        let path = self.real(key).ok_or(Errno(ENOENT))?;
+        let metadata = path.metadata()?;
+        if !metadata.is_file() {
+            return Err(Refused(format!(
+                "but {} is a real device, pipe or socket",
+                path.display()
+            )));
+        }
+        if !is_described(key) {
+            let is_installed = self.is_installed(key);
+            self.machine().system().seen().real_files.note_file(key, &metadata, is_installed);
+        }
+        Ok(fs::File::open(path)?)
+    }
+
+    /// Makes what is at a path the node's own.
+    pub(super) fn own(&self, key: &Path) -> Result<Inode> {
+        match self.entry(key)? {
+            Entry::File(inode) => Ok(inode),
+            Entry::RealFile { length, .. } => {
+                self.machine().lock().disk.check_size(DIRECTORY, length)?;
+                let mut bytes = Vec::new();
+                std::io::Read::read_to_end(&mut self.open_real(key)?, &mut bytes)?;
+                let inode = self.machine().lock().disk.adopt(key, Some(bytes));
+                self.follow_copy(key, inode);
+                Ok(inode)
+            }
+            Entry::Directory => {
+                if self.real(key).is_some_and(|path| path.exists()) {
+                    for name in self.names_in(key) {
+                        self.own(&key.join(name))?;
+                    }
+                    self.machine().lock().disk.adopt(key, None);
+                }
+                Ok(DIRECTORY)
+            }
+        }
+    }
+
+    pub(super) fn names_in(&self, directory: &Path) -> BTreeSet<OsString> {
+        let mut names = self.possible_names_in(directory);
+        names.retain(|name| self.entry(&directory.join(name)).is_ok());
+        names
+    }
+
+    /// The same with those of the real names that the node has removed, or that lead nowhere.
+    pub(super) fn possible_names_in(&self, directory: &Path) -> BTreeSet<OsString> {
+        let mut names = self.machine().lock().disk.image.list(directory).unwrap_or_default();
+        if self.is_made_up(directory) {
+            names.extend(self.system_names(directory));
+        }
+        if let Some(Ok(entries)) = self.real(directory).map(fs::read_dir) {
+            let real = BTreeSet::from_iter(entries.flatten().map(|entry| entry.file_name()));
+            self.machine().system().seen().real_files.note_folder(directory, &real);
+            names.extend(real);
+        }
+        names
+    }
+
+    /// Checks that something new can be put at a path.
+    pub(super) fn check_free(&self, key: &Path) -> Result {
+        if self.entry(key).is_ok() {
+            return Err(Errno(EEXIST));
+        }
+        if self.entry(key.parent().unwrap_or(key))? == Entry::Directory {
+            Ok(())
+        } else {
+            Err(Errno(ENOTDIR))
+        }
+    }
+
+    /// Checks that what is at a path can be removed or replaced, and prepares that.
+    pub(super) fn release(&self, key: &Path, is_directory: bool) -> Result {
+        match (self.entry(key)? == Entry::Directory, is_directory) {
+            (true, false) => Err(Errno(EISDIR)),
+            (false, true) => Err(Errno(ENOTDIR)),
+            (true, true) if !self.names_in(key).is_empty() => Err(Errno(ENOTEMPTY)),
+            _ => self.own(key).map(drop),
+        }
+    }
+
+    pub(super) fn move_entry(&self, from: &Path, to: &Path, may_replace: bool) -> Result {
+        let is_directory = self.entry(from)? == Entry::Directory;
+        if self.absolute(to).starts_with(self.absolute(from)) {
+            return if from == to { Ok(()) } else { Err(Errno(EINVAL)) };
+        }
+        match self.check_free(to) {
+            Err(Errno(EEXIST)) if may_replace => self.release(to, is_directory)?,
+            result => result?,
+        }
+
+        self.own(from)?;
+        self.machine().lock().disk.change(Change::Rename(from.to_owned(), Some(to.to_owned())));
+        self.follow_rename(from, to);
+        tell(|| format!("renames {} to {}", shown(from), shown(to)));
+        self.pay_for_change();
+        Ok(())
+    }
+}

@@ -1,0 +1,189 @@
+//! Pipes and pairs of Unix sockets. Both ends are in one process, so no fault concerns them.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex};
+use std::task::{Context, Poll, Waker};
+
+use synod_tracer::Error::Errno;
+use synod_tracer::Result;
+use synod_tracer::libc::*;
+
+use super::named::Naming;
+use super::options::Options;
+use crate::lock;
+use crate::machine::{wait, wake};
+use crate::udp::BUFFER_BYTES;
+
+/// The capacity of a pipe (pipe(7)).
+const PIPE_BYTES: usize = 65_536;
+const LARGEST_PIPE: usize = 1 << 20;
+
+/// One direction.
+#[derive(Default)]
+struct Buffer {
+    bytes: VecDeque<u8>,
+    /// The lengths of its datagrams.
+    lengths: VecDeque<usize>,
+    /// That of a pipe, if it has been set.
+    capacity: Option<usize>,
+    /// Whether either end has closed it, or shut it down.
+    has_ended: bool,
+    waiting: Vec<Waker>,
+}
+
+impl Buffer {
+    fn is_empty(&self) -> bool {
+        self.bytes.is_empty() && self.lengths.is_empty()
+    }
+
+    fn end(&mut self) {
+        self.has_ended = true;
+        wake(&mut self.waiting);
+    }
+}
+
+pub(super) struct End {
+    incoming: Option<Arc<Mutex<Buffer>>>,
+    outgoing: Option<Arc<Mutex<Buffer>>>,
+    /// `None` for a pipe.
+    pub(super) socket_type: Option<i32>,
+    pub(super) options: Mutex<Options>,
+    pub(super) naming: Arc<Mutex<Naming>>,
+}
+
+impl End {
+    pub(super) fn pair(socket_type: Option<i32>) -> [Self; 2] {
+        let (forth, back) = (Some(Arc::default()), socket_type.map(|_| Arc::default()));
+        [(forth.clone(), back.clone()), (back, forth)].map(|(incoming, outgoing)| Self {
+            incoming,
+            outgoing,
+            socket_type,
+            options: Mutex::default(),
+            naming: Arc::default(),
+        })
+    }
+
+    const fn has_datagrams(&self) -> bool {
+        matches!(self.socket_type, Some(SOCK_DGRAM | SOCK_SEQPACKET))
+    }
+
+    fn capacity(&self, buffer: &Buffer) -> usize {
+        let default = if self.socket_type.is_some() { BUFFER_BYTES } else { PIPE_BYTES };
+        buffer.capacity.or(lock(&self.options).number([SOL_SOCKET, SO_SNDBUF])).unwrap_or(default)
+    }
+
+    /// Returns the capacity of a pipe, after it has been set to at least `new`.
+    pub(super) fn pipe_size(&self, new: Option<usize>) -> Result<usize> {
+        let mut buffer =
+            lock(self.incoming.as_ref().or(self.outgoing.as_ref()).expect("it is an end"));
+        match new.map(|bytes| bytes.max(PIPE_BUF).next_power_of_two()) {
+            Some(bytes) if bytes > LARGEST_PIPE => return Err(Errno(EPERM)),
+            Some(bytes) if bytes < buffer.bytes.len() => return Err(Errno(EBUSY)),
+            Some(bytes) => {
+                buffer.capacity = Some(bytes);
+                wake(&mut buffer.waiting);
+            }
+            None => {}
+        }
+        Ok(self.capacity(&buffer))
+    }
+
+    pub(super) fn readable(&self) -> usize {
+        let Some(buffer) = self.incoming.as_deref().map(lock) else { return 0 };
+        buffer.lengths.front().copied().unwrap_or(buffer.bytes.len())
+    }
+
+    pub(super) fn poll_read(
+        &self,
+        most: usize,
+        peeks: bool,
+        cx: &Context<'_>,
+    ) -> Poll<Result<Vec<u8>>> {
+        if lock(&self.naming).is_unconnected() && !self.has_datagrams() {
+            return Poll::Ready(Err(Errno(EINVAL)));
+        }
+        let mut buffer = lock(self.incoming.as_ref().ok_or(Errno(EBADF))?);
+        // Plain datagrams have no connection, and so no end.
+        if buffer.is_empty()
+            && most > 0
+            && (!buffer.has_ended || self.socket_type == Some(SOCK_DGRAM))
+        {
+            return wait(&mut buffer.waiting, cx);
+        }
+
+        let count = buffer.lengths.front().copied().unwrap_or(buffer.bytes.len().min(most));
+        let bytes = buffer.bytes.make_contiguous()[..count].to_vec();
+        if !peeks {
+            buffer.bytes.drain(..count);
+            buffer.lengths.pop_front();
+            wake(&mut buffer.waiting);
+        }
+        Poll::Ready(Ok(bytes))
+    }
+
+    pub(super) fn poll_write(&self, bytes: &[u8], cx: &Context<'_>) -> Poll<Result<usize>> {
+        if lock(&self.naming).is_unconnected() {
+            return Poll::Ready(Err(Errno(ENOTCONN)));
+        }
+        let outgoing = self.outgoing.as_ref().ok_or(Errno(EBADF))?;
+        let mut buffer = lock(outgoing);
+        if buffer.has_ended {
+            let is_refused =
+                self.socket_type == Some(SOCK_DGRAM) && Arc::strong_count(outgoing) == 1;
+            return Poll::Ready(Err(Errno(if is_refused { ECONNREFUSED } else { EPIPE })));
+        }
+        if self.has_datagrams() && bytes.len() > self.capacity(&buffer) {
+            return Poll::Ready(Err(Errno(EMSGSIZE)));
+        }
+
+        let count = bytes.len().min(self.capacity(&buffer).saturating_sub(buffer.bytes.len()));
+        let is_atomic = self.has_datagrams() || bytes.len() <= PIPE_BUF;
+        if count < bytes.len() && (is_atomic || count == 0) {
+            return wait(&mut buffer.waiting, cx);
+        }
+        buffer.bytes.extend(&bytes[..count]);
+        buffer.lengths.extend(self.has_datagrams().then_some(count));
+        wake(&mut buffer.waiting);
+        Poll::Ready(Ok(count))
+    }
+
+    pub(super) fn shut_down(&self, how: i32) {
+        let incoming = self.incoming.iter().filter(|_| how != SHUT_WR);
+        for buffer in incoming.chain(self.outgoing.iter().filter(|_| how != SHUT_RD)) {
+            lock(buffer).end();
+        }
+    }
+
+    pub(super) fn watch(&self, cx: &Context<'_>) -> i32 {
+        if let Some(events) = lock(&self.naming).watch(cx) {
+            return events;
+        }
+        let (mut events, mut has_ended) = (0, [false; 2]);
+        if let Some(mut buffer) = self.incoming.as_deref().map(lock) {
+            let _ = wait::<()>(&mut buffer.waiting, cx);
+            events |= if buffer.is_empty() { 0 } else { EPOLLIN };
+            has_ended[0] = buffer.has_ended;
+        }
+        if let Some(mut buffer) = self.outgoing.as_deref().map(lock) {
+            let _ = wait::<()>(&mut buffer.waiting, cx);
+            let has_room = buffer.bytes.len() + PIPE_BUF <= self.capacity(&buffer);
+            events |= if has_room || buffer.has_ended { EPOLLOUT } else { 0 };
+            has_ended[1] = buffer.has_ended;
+        }
+
+        events
+            | match (self.socket_type, has_ended) {
+                (None, [true, _]) => EPOLLHUP,
+                (None, [_, true]) => EPOLLERR,
+                (Some(SOCK_DGRAM), _) | (_, [false, _]) => 0,
+                (_, [true, false]) => EPOLLIN | EPOLLRDHUP,
+                (_, [true, true]) => EPOLLIN | EPOLLRDHUP | EPOLLHUP,
+            }
+    }
+}
+
+impl Drop for End {
+    fn drop(&mut self) {
+        self.shut_down(SHUT_RDWR);
+    }
+}

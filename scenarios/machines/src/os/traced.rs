@@ -1,0 +1,142 @@
+//! The runtime of a node that executes a program: a new real process for each start.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::Arc;
+use std::time::Duration;
+use std::{env, io};
+
+use synod_tracer::libc::{AT_FDCWD, O_RDONLY, O_WRONLY};
+use synod_tracer::{At, Result, Traced};
+
+use super::descriptors::Kind;
+use super::process::Process;
+use super::program::Own;
+use super::threads::Thread;
+use crate::lock;
+use crate::machine::Machine;
+use crate::program::{HOME, Program};
+use crate::runtime::{Input, Runtime, Tracer};
+
+pub(crate) const TRACER: Tracer = Tracer { check, boot, kill_all: Traced::kill_all };
+
+const HOSTS: &str = "/etc/hosts";
+
+struct Executed {
+    process: Arc<Process>,
+    _traced: Traced,
+}
+
+/// The absolute path, so that a program finds its own files as it would under a shell.
+fn find(name: &Path) -> io::Result<PathBuf> {
+    if name.components().count() > 1 {
+        return std::path::absolute(name);
+    }
+
+    let is_executable = |path: &PathBuf| {
+        path.metadata().is_ok_and(|it| it.is_file() && it.permissions().mode() & 0o111 != 0)
+    };
+    let folders = env::var_os("PATH").unwrap_or_default();
+    let found = env::split_paths(&folders).map(|folder| folder.join(name)).find(is_executable);
+    found.ok_or_else(|| {
+        io::Error::other("no folder of the PATH has it. Install it, or give a path such as ./server; arguments belong in `args`")
+    })
+}
+
+fn launch(program: &Program) -> io::Result<(Traced, PathBuf)> {
+    let path = find(&program.path)?;
+    if !path.exists() {
+        return Err(io::Error::other(format!(
+            "{} does not exist. Build it before the test",
+            path.display()
+        )));
+    }
+
+    let mut command = Command::new(path);
+    command.args(&program.arguments).env_clear().envs(&program.environment);
+    let traced = Traced::launch(command)?;
+    let executable = traced.executable()?;
+    Ok((traced, executable))
+}
+
+fn check(program: &Program) -> io::Result<()> {
+    launch(program).map(drop)
+}
+
+fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
+    let (traced, executable) = launch(program)?;
+    let system = machine.system();
+    let key = executable.strip_prefix(&system.directory).unwrap_or(&executable);
+    system.seen().real_files.note_file(key, &executable.metadata()?, true);
+
+    let (user, program) = super::users::with_user(program);
+    let own = Own {
+        executable,
+        real_id: traced.id(),
+        user,
+        identity: user.map(|id| [id; 3]).into(),
+        memory: program.memory,
+        ..Own::default()
+    };
+    let process = Process::new(machine.clone(), machine.life(), Some(own));
+
+    let kernel = Thread::of_kernel(&process);
+    let started = prepare(&kernel, &program).and_then(|()| traced.start(&kernel));
+    let executed = Executed { process, _traced: traced };
+    match started {
+        Ok(()) => Ok(Box::new(executed)),
+        Err(synod_tracer::Error::Errno(number)) => Err(io::Error::from_raw_os_error(number)),
+        Err(other) => unreachable!("nothing is refused before the first call: {other:?}"),
+    }
+}
+
+/// Opens the standard streams, and installs the files on a new disk.
+fn prepare(kernel: &Thread, program: &Program) -> Result {
+    kernel.add(Kind::Null, O_RDONLY)?;
+    kernel.add(Kind::Output(0), O_WRONLY)?;
+    kernel.add(Kind::Output(1), O_WRONLY)?;
+
+    let machine = kernel.machine();
+    if machine.lock().disk.image.hides(Path::new(HOSTS)) {
+        return Ok(());
+    }
+
+    // The losses of a file are drawn by its inode, so saved cases count on the number of these.
+    let of_system = Program::new("")
+        .file(HOSTS, machine.system().hosts_file())
+        .file("/etc/hostname", format!("{}\n", machine.label()))
+        .file("/etc/nsswitch.conf", "hosts: files\npasswd: files\ngroup: files\n")
+        .file("/etc/resolv.conf", "")
+        .file("/etc/machine-id", format!("{:032x}\n", machine.lock().id.0 + 1))
+        .directory(HOME);
+    for (path, contents) in of_system.files.iter().chain(&program.files) {
+        let key = kernel.key(At(AT_FDCWD, path))?;
+        machine.lock().disk.adopt(&key, contents.clone());
+    }
+    machine.lock().disk.has_event = false;
+    Ok(())
+}
+
+impl Runtime for Executed {
+    fn step(&mut self, passed: Duration, input: Input<'_>) -> Option<Duration> {
+        let Input::Event(event) = input else { unreachable!("only closures have tasks") };
+        self.process.advance(passed);
+        event();
+
+        // The verdict stands, and the clients would keep the other programs busy until the liveness timeout.
+        if self.process.machine.system().run().has_failed {
+            return None;
+        }
+        self.process.run()
+    }
+}
+
+/// The simulated threads return first, and never resume the real ones. Dropping the fields then kills those.
+impl Drop for Executed {
+    fn drop(&mut self) {
+        self.process.crash();
+        lock(&self.process.descriptors).close_all(true);
+        self.process.machine.clear();
+    }
+}

@@ -1,0 +1,198 @@
+//! The problem of every test: a request is the seed of an operation, and an indication is for the invariants.
+
+use std::any::{Any, TypeId};
+use std::cell::Cell;
+use std::fmt::{self, Debug};
+use std::hash::{Hash, Hasher};
+use std::sync::Arc;
+
+use sim_core::checker::Property;
+use sim_core::id::{ClientId, Cluster, NodeId, OpId};
+use sim_core::machine::words::{CALM, ENDED, PRINTS};
+use sim_core::meaning::About;
+use sim_core::problem::{Answer, Client, Problem, Promise};
+use sim_core::rng::{ChaCha, Draw, Random as _};
+use sim_core::time::Time;
+use sim_core::workload::{GivenOperation, Retry, Workload};
+
+use crate::Line;
+use crate::duties::{self, Duty};
+use crate::machine::draw;
+use crate::system::Run;
+use crate::{System, Uncompared, invariant};
+
+/// One operation of a client. What it draws here stays the same when other operations are shrunk away.
+#[derive(Debug)]
+pub struct Op {
+    id: u64,
+    client: usize,
+    random: Cell<Draw>,
+}
+
+impl Op {
+    pub(crate) fn new(earlier: u64, client: usize, clients: usize, seed: u32) -> Self {
+        let id = earlier * clients as u64 + client as u64 + 1;
+        Self { id, client, random: Cell::new(draw(seed.into())) }
+    }
+
+    /// A positive number that no other operation of the run has. It rises at each client.
+    pub const fn id(&self) -> u64 {
+        self.id
+    }
+
+    /// The number of its client, from 0.
+    pub const fn client(&self) -> usize {
+        self.client
+    }
+
+    /// Draws a number in `0..end`.
+    #[track_caller]
+    pub fn below(&self, end: u64) -> u64 {
+        assert!(end > 0, "there is nothing to draw from");
+        let mut random = self.random.get();
+        let number = random.below(end);
+        self.random.set(random);
+        number
+    }
+
+    /// Draws one of these.
+    #[track_caller]
+    pub fn pick<T>(&self, choices: impl IntoIterator<Item = T>) -> T {
+        let mut choices: Vec<T> = choices.into_iter().collect();
+        choices.swap_remove(self.below(choices.len() as u64) as usize)
+    }
+}
+
+trait Shared: Any + Debug + Send + Sync {}
+impl<T: Any + Debug + Send + Sync> Shared for T {}
+
+/// A value of the user's, with the name of its type. Its `Debug` text stands for it when runs are compared.
+#[derive(Clone)]
+pub struct Value(Arc<dyn Shared>, pub(crate) &'static str);
+
+impl Value {
+    pub(crate) fn of<T: Debug + Send + Sync + 'static>(value: T) -> Self {
+        Self(Arc::new(value), std::any::type_name::<T>())
+    }
+
+    pub(crate) fn get<T: Any>(&self) -> Option<&T> {
+        (&*self.0 as &dyn Any).downcast_ref()
+    }
+
+    pub(crate) fn kind(&self) -> TypeId {
+        (&*self.0 as &dyn Any).type_id()
+    }
+
+    /// Whether one is a clone of the other.
+    pub(crate) fn is(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
+impl Debug for Value {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl Hash for Value {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        format!("{self:?}").hash(state);
+    }
+}
+
+#[derive(Clone, Hash)]
+pub enum Note {
+    Record(Value),
+    Call(Value),
+    /// The operation of a call, and its result.
+    Return(Value, Value),
+    /// A call has failed, and certainly had no effect.
+    NoEffect(Value),
+    /// A panic, or an error of a node.
+    Failure(String),
+    Ended,
+    /// A host has not done its duty since this time, and why.
+    Owes(Duty, NodeId, Time, Uncompared<String>),
+    /// It has done that now.
+    Fulfils(Duty, NodeId),
+}
+
+impl Debug for Note {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Record(value) if let Some(line) = value.get::<Line>() => {
+                write!(f, "{PRINTS} {}", line.text)
+            }
+            Self::Record(value) => write!(f, "records {value:?}"),
+            Self::Call(operation) => write!(f, "calls {operation:?}"),
+            Self::Return(operation, result) => write!(f, "{operation:?} returns {result:?}"),
+            Self::NoEffect(operation) => write!(f, "{operation:?} fails without an effect"),
+            Self::Failure(text) => write!(f, "fails: {}", text.lines().next().unwrap_or_default()),
+            Self::Ended => f.write_str(ENDED),
+            Self::Owes(..) | Self::Fulfils(..) => f.write_str(CALM),
+        }
+    }
+}
+
+pub struct Tested;
+
+impl Client<Self> for Tested {
+    fn next(&mut self, rng: &mut ChaCha) -> u32 {
+        rng.below(1 << 20) as u32
+    }
+}
+
+impl Problem for Tested {
+    const NAME: &'static str = "test";
+    const SUMMARY: &'static str = "the invariants of a test";
+    // No contract guarantees it, which tells the kernel that clients are owed no answer.
+    const PROPERTIES: &'static [&'static str] = &["termination"];
+    const ABOUT: About = About { answers: "", metrics: &[], is_service: true };
+    type Request = u32;
+    type Indication = Note;
+    type Load = ();
+
+    fn workload(_: Cluster) -> Workload {
+        let rate = format!("{:.3}/s", 5e3 / System::current().timescale().as_millis_f64());
+        let usual = Workload::open(1, rate.parse().expect("the timescale is bounded"));
+        Workload {
+            retry: Retry::Never,
+            start: System::current().start_up.unwrap_or(usual.start),
+            ..usual
+        }
+    }
+
+    fn client((): &(), _: Cluster, _: ClientId) -> Box<dyn Client<Self>> {
+        Box::new(Self)
+    }
+
+    fn given(operation: &GivenOperation) -> Result<Option<u32>, String> {
+        Ok(Some(operation.value.unwrap_or(0) as u32))
+    }
+
+    fn as_given(_: OpId, seed: &u32) -> GivenOperation {
+        GivenOperation {
+            action: "request".to_owned(),
+            value: Some((*seed).into()),
+            ..GivenOperation::default()
+        }
+    }
+
+    fn answer(_: &Note) -> Answer {
+        Answer::Done
+    }
+
+    fn properties(_: Cluster, _: &Promise) -> Vec<Property<u32, Note>> {
+        // The kernel asks once for each run, before its first boot.
+        let system = System::current();
+        *system.run() = Run::default();
+        system.work.begin_run();
+        system
+            .invariants
+            .iter()
+            .map(invariant::Invariant::property)
+            .chain([invariant::no_panic(), duties::recovery(system.must_recover)])
+            .collect()
+    }
+}

@@ -1,0 +1,392 @@
+//! The state machine that the kernel sees: each input lets the tasks of a node run until all of them wait.
+
+mod life;
+mod client;
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::error::Error;
+
+use sim_core::checker::NoInvariants;
+use sim_core::coverage::{CoverageMark, MarkCondition};
+use sim_core::digest::Digest;
+use sim_core::id::{Cluster, NodeId, OpId};
+use sim_core::machine::MachineEvent;
+use sim_core::machine::words::{LOSES, RESETS};
+use sim_core::problem::Promise;
+use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, DiskMark, Protocol, Stored};
+use sim_core::protocol_event::ProtocolEvent;
+use sim_core::rng::Random as _;
+use sim_core::time::{Duration, Time};
+
+use crate::config::Config;
+use crate::disk::{Guarantee, Receipt, Rules, WRITE_BACK_INTERVAL};
+use crate::duties::RECOVERY;
+use crate::invariant::NO_PANIC;
+use crate::machine::{Machine, Output, Packet};
+use crate::operations::Operations;
+use crate::problem::{Note, Tested};
+use crate::runtime::{Input, Runtime};
+use crate::span;
+use crate::supervisor::Cause;
+use crate::system::{Node, System};
+
+/// Where the search aims its crashes.
+const DISK: CoverageMark = CoverageMark {
+    name: "disk",
+    summary: "a node has written or synced",
+    sign: MarkCondition::Named,
+};
+
+/// Those of them at which a power failure has most to choose from. A fault can wait only for a whole kind of event.
+const BEFORE_SYNC: ProtocolEvent = ProtocolEvent::Prepared { term: 0, index: 0 };
+
+/// A client has been told that its write has succeeded.
+const ACKNOWLEDGED: ProtocolEvent = ProtocolEvent::Learned;
+
+// These are not `Send`. A thread has one run at a time, and a run one process of each node.
+thread_local!(static RUNTIMES: RefCell<BTreeMap<NodeId, Box<dyn Runtime>>> = const { RefCell::new(BTreeMap::new()) });
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Timer {
+    Wake,
+    GiveUp,
+    Calm,
+    /// The supervisor starts a process that has ended itself.
+    Restart,
+    /// A process that had ended itself has run for a timescale.
+    Steady,
+    /// The first client reads the acknowledged writes back.
+    ReadBack,
+    /// Linux writes old changes back to the disk.
+    WriteBack,
+}
+
+/// One boot of a machine.
+#[derive(Debug)]
+pub struct Hosted {
+    machine: Machine,
+    booted: Time,
+    /// The monotonic clock at the last step, and when the next is due.
+    now: Time,
+    due: Option<Time>,
+    operations: Operations,
+    /// The faults that keep the process from starting.
+    kills: u32,
+    is_wiped: bool,
+    /// How its process has ended with success, while it stays down after that.
+    exit: Option<String>,
+}
+
+impl Hosted {
+    fn step(&mut self, ctx: &mut Context<'_, Self>, input: Input<'_>) {
+        let passed = real(ctx.elapsed().since(self.now));
+        self.now = ctx.elapsed();
+        let mut state = self.machine.lock();
+        state.wall_clock = self.machine.system().dated(ctx.wall_clock());
+        (state.disk.wall_clock, state.tcp.now) = (state.wall_clock, self.now);
+        drop(state);
+
+        let sleep = self.run_tasks(ctx.me(), passed, input);
+        let resend = self.flush(ctx);
+        let next = sleep
+            .and_then(|sleep| self.now.checked_add(span(sleep)))
+            .into_iter()
+            .chain(resend)
+            .min();
+        if let Some(next) = next.filter(|next| self.due.is_none_or(|due| *next < due)) {
+            self.due = Some(next);
+            // A clock that drifts may round a shorter span to nothing.
+            ctx.set_timer(Timer::Wake, next.since(self.now).max(Duration::from_micros(1)));
+        }
+
+        let end = self.machine.fate().end.take();
+        if let Some((cause, text)) = end {
+            self.supervise(cause, &text, ctx);
+        }
+    }
+
+    /// Returns the time until their next deadline.
+    fn run_tasks(
+        &self,
+        me: NodeId,
+        passed: std::time::Duration,
+        input: Input<'_>,
+    ) -> Option<std::time::Duration> {
+        RUNTIMES.with_borrow_mut(|all| {
+            let Some(runtime) = all.get_mut(&me) else {
+                // Without a process, the operating system still answers.
+                if let Input::Event(event) = input {
+                    event();
+                }
+                return None;
+            };
+            let step = || self.machine.enter(|| runtime.step(passed, input));
+            let system = self.machine.system();
+            let is_program = matches!(system.nodes.get(me.index()), Some(Node::Program(_)));
+            let sleep = system.watchdog.watch(self.machine.label(), is_program, step);
+
+            // A node runs only in its own steps, and only a message can give it one.
+            for (other, _) in all.iter().filter(|(_, runtime)| runtime.is_woken()) {
+                self.machine.system().seen().sharing.get_or_insert([me, *other]);
+                self.machine.lock().outputs.push(Output::Send(*other, Packet::Wake));
+            }
+            sleep
+        })
+    }
+
+    /// Hands the effects of the tasks to the kernel. Returns when TCP has something to do again.
+    fn flush(&mut self, ctx: &mut Context<'_, Self>) -> Option<Time> {
+        // The kernel's barrier would make up for a missing sync.
+        ctx.wait_for(DiskMark::PAST_DISK);
+        self.flush_disk(ctx);
+
+        let machine = self.machine.clone();
+        let mut state = machine.lock();
+        for output in state.outputs.drain(..) {
+            match output {
+                Output::Send(to, packet) => self.send(to, packet, ctx),
+                Output::Note(note) => self.indicate(note, ctx),
+                Output::Log(line) => ctx.log(line),
+                Output::Ended(result) => self.end_operation(result, ctx),
+                Output::ReadBack(node, result) => {
+                    machine.system().run().read_back.end_reading(node, result, ctx);
+                }
+            }
+        }
+
+        let next = state.tcp.flush(|to, segment| self.send(to, Packet::Segment(segment), ctx));
+        for (peer, reason) in state.tcp.reset_peers.drain(..) {
+            ctx.log(format!("{RESETS} {}: {reason}", self.machine.system().label(peer)));
+        }
+        next
+    }
+
+    fn flush_disk(&self, ctx: &mut Context<'_, Self>) {
+        let disk = &mut self.machine.lock().disk;
+        if std::mem::take(&mut disk.has_event) {
+            self.announce(DISK.reached(), ctx);
+        }
+        if std::mem::take(&mut disk.is_before_sync) {
+            self.announce(BEFORE_SYNC, ctx);
+        }
+        for receipt in disk.receipts.drain(..) {
+            ctx.persist(receipt);
+        }
+    }
+
+    /// Tells the kernel of a moment at which a fault can be aimed. The start-up has none.
+    fn announce(&self, event: ProtocolEvent, ctx: &mut Context<'_, Self>) {
+        let mut run = self.machine.system().run();
+        run.has_started_up |=
+            ctx.config().start_up.is_none_or(|time| ctx.elapsed() >= Time::ZERO + time);
+        if run.has_started_up {
+            ctx.announce(event);
+        }
+    }
+
+    fn send(&mut self, to: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
+        let system = self.machine.system();
+        if packet.is_dial() && to != ctx.me() {
+            system.run().diallers.insert(ctx.me());
+        }
+        if !system.is_node(ctx.me()) && system.is_node(to) {
+            self.operations.note_sent(to, &packet);
+        }
+        ctx.send(to, packet);
+    }
+
+    fn indicate(&self, note: Note, ctx: &mut Context<'_, Self>) {
+        // A refused call returns an error to a closure. What that makes of it must not hide the refusal.
+        if matches!(self.machine.fate().end, Some((Cause::Unsupported, _))) {
+            return;
+        }
+
+        let system = self.machine.system();
+        if let Note::Record(value) = &note
+            && ctx.config().has_calm_phase()
+            && !system.clients.is_empty()
+        {
+            system.run().read_back.add(value, system, ctx);
+        }
+
+        let is_acknowledgement = system.judges_of_writes().any(|judge| judge(&note));
+        ctx.indicate(note);
+        if is_acknowledgement {
+            self.announce(ACKNOWLEDGED, ctx);
+        }
+    }
+}
+
+const fn real(span: Duration) -> std::time::Duration {
+    std::time::Duration::from_nanos(span.as_nanos())
+}
+
+/// An error with its causes. That of an HTTP client says little without them.
+fn with_causes(error: &dyn Error) -> String {
+    let mut text = error.to_string();
+    for cause in
+        std::iter::successors(error.source(), |cause| (*cause).source()).map(ToString::to_string)
+    {
+        if !text.contains(&cause) {
+            text += &format!(": {cause}");
+        }
+    }
+    text
+}
+
+/// A test without clients still has one in the kernel, which sets the length of a run.
+fn has_closure(client: NodeId) -> bool {
+    let system = System::current();
+    client.index() < system.nodes.len() + system.clients.len()
+}
+
+impl Protocol for Hosted {
+    const NAME: &'static str = "closures";
+    const SUMMARY: &'static str = "the async code of a test";
+    const MARKS: &'static [CoverageMark] = &[DISK];
+    const CLIENTS_ON_NETWORK: bool = true;
+    const HAS_COMMIT_MARKERS: bool = true;
+    const IS_MACHINE: bool = true;
+    const EVENT_COST: u32 = 20;
+    type Problem = Tested;
+    type Config = Config;
+    type Message = Packet;
+    type Timer = Timer;
+    type Record = Receipt;
+    type Monitor = NoInvariants;
+
+    /// The faults of the test are its fault model, so none of them excuses a violation.
+    fn contract(_: &Config, _: Cluster) -> Contract {
+        let names = System::current()
+            .invariants
+            .iter()
+            .map(|it| it.name)
+            .chain([NO_PANIC, RECOVERY])
+            .collect();
+        let any = Assumptions { byzantine: 0, ..Assumptions::NONE };
+        Contract { promise: Promise(names), safety: any, liveness: any }
+    }
+
+    fn config_errors(_: &Config, cluster: Cluster) -> Vec<ConfigError> {
+        let nodes = System::current().nodes.len();
+        let reason = format!("the test has {nodes} nodes; `Test::nodes` sets their number");
+        Vec::from_iter((cluster.n as usize != nodes).then(|| ConfigError {
+            path: "nodes".to_owned(),
+            reason,
+            runnable: false,
+        }))
+    }
+
+    fn returns_disk_errors(config: &Config) -> bool {
+        !config.is_of_old_case()
+    }
+
+    fn boot(stored: &[Stored<Receipt>], ctx: &mut Context<'_, Self>) -> Self {
+        let (id, seed) = (ctx.me(), ctx.extras().seed());
+        let machine = Machine::new(ctx.config().clone(), id, ctx.random().next_u64());
+        machine.system().run().seed = seed;
+
+        let rules = machine.system().seen().trial_rules.unwrap_or_else(|| Rules::of(ctx.config()));
+        machine.lock().disk.rules = rules;
+        if rules.has(Guarantee::WriteBack) && machine.system().is_node(id) {
+            ctx.set_timer(Timer::WriteBack, WRITE_BACK_INTERVAL);
+        }
+
+        let earlier = machine.system().run().disks.remove(&id);
+        if let Some(earlier) = earlier {
+            let seed = Digest::of(&(seed, id));
+            let losses = machine.lock().disk.recover(earlier, stored, ctx.written(), seed);
+            if losses.is_empty() {
+                ctx.log(format!("{LOSES} nothing from its disk"));
+            } else {
+                machine.system().run().lossy_rules = Some(rules);
+            }
+            for loss in losses {
+                ctx.log(loss);
+            }
+        }
+        Self {
+            machine,
+            booted: ctx.elapsed(),
+            now: ctx.elapsed(),
+            due: None,
+            operations: Operations::default(),
+            kills: 0,
+            is_wiped: false,
+            exit: None,
+        }
+    }
+
+    fn on_machine(&mut self, event: MachineEvent, ctx: &mut Context<'_, Self>) {
+        match event {
+            MachineEvent::Ready if self.kills == 0 => self.start_process(ctx),
+            MachineEvent::Begins(fault) => self.set_fault(fault, true, ctx),
+            MachineEvent::Ends(fault) => self.set_fault(fault, false, ctx),
+            MachineEvent::Wiped => self.is_wiped = true,
+            MachineEvent::FirstFault => self.machine.system().run().has_faults = true,
+            MachineEvent::Calm if ctx.config().has_calm_phase() && has_closure(ctx.me()) => {
+                self.begin_calm(ctx);
+            }
+            _ => {}
+        }
+    }
+
+    fn on_request(&mut self, request: OpId, seed: u32, ctx: &mut Context<'_, Self>) {
+        if !has_closure(ctx.me()) || self.machine.system().run().has_failed {
+            return ctx.answer(request, Note::Ended);
+        }
+        let op = self.operations.add(Some(request), seed, ctx);
+        self.operate(op, ctx);
+    }
+
+    fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
+        let machine = self.machine.clone();
+        let system = machine.system();
+        if !system.is_node(ctx.me()) && system.is_node(from) {
+            self.operations.note_received(from, &packet);
+        }
+        if packet.is_dial() && from != ctx.me() && system.run().dialled.insert(ctx.me()) {
+            self.review_exit(ctx);
+        }
+        self.step(ctx, Input::Event(&mut || machine.receive(from, packet.clone())));
+    }
+
+    fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
+        match timer {
+            Timer::Wake => {
+                self.due = None;
+                let machine = self.machine.clone();
+                self.step(ctx, Input::Event(&mut || machine.lock().tcp.expire()));
+            }
+            Timer::GiveUp => self.operations.give_up(ctx),
+            Timer::Calm => {
+                if let Some(op) = self.operations.continue_calm(ctx) {
+                    self.operate(op, ctx);
+                }
+            }
+            Timer::Restart => self.restart(ctx),
+            Timer::Steady => self.become_steady(ctx),
+            Timer::ReadBack => self.read_back(ctx),
+            Timer::WriteBack => {
+                self.machine.lock().disk.write_back();
+                self.flush_disk(ctx);
+                ctx.set_timer(Timer::WriteBack, WRITE_BACK_INTERVAL);
+            }
+        }
+    }
+
+    fn on_durable(&mut self, mark: DiskMark, ctx: &mut Context<'_, Self>) {
+        let mut waiting = self.machine.lock().disk.set_durable(mark);
+        if std::mem::take(&mut self.machine.lock().disk.has_event) {
+            self.announce(DISK.reached(), ctx);
+        }
+        if !waiting.is_empty() {
+            self.step(ctx, Input::Event(&mut || crate::machine::wake(&mut waiting)));
+        }
+    }
+
+    fn monitor(_: &Config, _: Cluster) -> NoInvariants {
+        NoInvariants
+    }
+}

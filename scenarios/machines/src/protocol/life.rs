@@ -1,0 +1,201 @@
+//! How the process of a machine starts and ends, and the faults that the machine outlives.
+
+use std::sync::Arc;
+
+use sim_core::machine::MachineFault;
+use sim_core::protocol::Context;
+use sim_core::rng::Random as _;
+use sim_core::time::Duration;
+
+use super::{Hosted, RUNTIMES, Timer, real, with_causes};
+use crate::duties::Duty;
+use crate::machine::Machine;
+use crate::problem::Note;
+use crate::runtime::{self, Input};
+use crate::supervisor::Cause;
+use crate::system::{Node, System};
+
+impl Hosted {
+    pub(super) fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
+        let (system, machine, id) = (System::current(), self.machine.clone(), ctx.me());
+        machine.lock().inboxes.clear();
+        machine.lock().uptime_at_start = real(ctx.elapsed().since(self.booted));
+        self.now = ctx.elapsed();
+
+        self.exit = None;
+        system.run().killed.remove(id);
+        if system.run().unsteady.contains_key(&id) {
+            ctx.set_timer(Timer::Steady, system.timescale());
+        }
+
+        let runtime = match system.nodes.get(id.index()) {
+            Some(Node::Program(program)) => match runtime::execute(&machine, program) {
+                Ok(runtime) => runtime,
+                Err(reason) => return self.supervise(Cause::Unsupported, &reason, ctx),
+            },
+            _ => runtime::boot(
+                &machine,
+                machine.life(),
+                real(ctx.config().tick.max(Duration::from_millis(1))),
+            ),
+        };
+        let earlier = RUNTIMES.with_borrow_mut(|all| all.insert(id, runtime));
+        assert!(earlier.is_none(), "a machine has one process at a time");
+
+        match system.nodes.get(id.index()) {
+            Some(Node::Closure(main)) => {
+                let main = Arc::clone(main);
+                let start = move |_: &mut _| {
+                    runtime::spawn(async move {
+                        if let Err(error) = main(id.index()).await {
+                            machine.end(
+                                Cause::Error,
+                                format!("returned an error: {}", with_causes(&*error)),
+                            );
+                        }
+                    });
+                };
+                self.step(ctx, Input::Job(Box::new(start)));
+            }
+            Some(Node::Program(_)) => self.step(ctx, Input::Event(&mut || {})),
+            // A client begins with its first operation.
+            None => {}
+        }
+    }
+
+    fn end_process(&mut self, ctx: &mut Context<'_, Self>) {
+        let successor = self.machine.successor(ctx.random().next_u64());
+        drop_runtime(&std::mem::replace(&mut self.machine, successor));
+        ctx.cancel_timer(Timer::Restart);
+        ctx.cancel_timer(Timer::Steady);
+        self.step(ctx, Input::Event(&mut || {}));
+    }
+
+    /// Handles a process that has ended itself.
+    pub(super) fn supervise(&mut self, cause: Cause, text: &str, ctx: &mut Context<'_, Self>) {
+        let system = System::current();
+        let waited = self.machine.lock().tcp.time_without_answer();
+        self.machine.give_up_after(waited);
+
+        let has_supervisor = system.is_node(ctx.me()) && !ctx.config().is_of_old_case();
+        let sentence = format!("{} {text}", self.machine.label());
+        if !has_supervisor || !self.machine.fate().excuses(cause) {
+            system.seen().first_failure.get_or_insert_with(|| sentence.clone());
+            system.run().has_failed = true;
+            return ctx.indicate(Note::Failure(sentence));
+        }
+
+        let first_line = text.lines().next().unwrap_or_default();
+        ctx.log(format!("ends: it {first_line}"));
+        self.end_process(ctx);
+        if cause == Cause::Success {
+            self.exit = Some(sentence.clone());
+            system.run().exits.insert(ctx.me(), ctx.elapsed());
+            system.seen().first_exit.get_or_insert(sentence);
+            return self.review_exit(ctx);
+        }
+
+        system.run().counts.restarts += 1;
+        system.seen().first_restart.get_or_insert(sentence);
+        self.owe(Duty::StayUp, &format!("does not stay up: it {first_line}"), ctx);
+        // With the default timescale, that is the delay of systemd.
+        ctx.set_timer(Timer::Restart, Duration::from_nanos(system.timescale().as_nanos() / 10));
+    }
+
+    /// A node that has exited with success owes a process, unless it is a job. Until the roles are
+    /// known, that is one which has dialled others, and nobody it.
+    pub(super) fn review_exit(&self, ctx: &mut Context<'_, Self>) {
+        let Some(sentence) = &self.exit else { return };
+        let run = self.machine.system().run();
+        let is_job = match &ctx.config().may_exit {
+            Some(jobs) => jobs.contains(&ctx.me().0),
+            None => run.diallers.contains(ctx.me()) && !run.dialled.contains(ctx.me()),
+        };
+        drop(run);
+
+        if !is_job {
+            let why =
+                format!("does not run: {sentence} (if it is a job, set may_exit=[{}])", ctx.me().0);
+            self.owe(Duty::Run, &why, ctx);
+        }
+    }
+
+    fn owe(&self, duty: Duty, why: &str, ctx: &mut Context<'_, Self>) {
+        let system = self.machine.system();
+        if system.must_recover {
+            let since = *system.run().unsteady.entry(ctx.me()).or_insert(ctx.elapsed());
+            duty.owe(ctx.me(), since, format!("{} {why}", self.machine.label()), ctx);
+        }
+    }
+
+    pub(super) fn become_steady(&self, ctx: &mut Context<'_, Self>) {
+        // A pause may have held back the timer, so that the end of the process came too late to cancel it.
+        if RUNTIMES.with_borrow(|all| all.contains_key(&ctx.me())) {
+            self.machine.system().run().unsteady.remove(&ctx.me());
+            Duty::Run.fulfil(ctx.me(), ctx);
+            Duty::StayUp.fulfil(ctx.me(), ctx);
+        }
+    }
+
+    pub(super) fn restart(&mut self, ctx: &mut Context<'_, Self>) {
+        // A pause may have held back the timer, so that a kill came too late to cancel it.
+        if self.kills == 0 && !RUNTIMES.with_borrow(|all| all.contains_key(&ctx.me())) {
+            ctx.log("starts again".to_owned());
+            self.start_process(ctx);
+        }
+    }
+
+    pub(super) fn set_fault(
+        &mut self,
+        fault: MachineFault,
+        begins: bool,
+        ctx: &mut Context<'_, Self>,
+    ) {
+        let machine = self.machine.clone();
+        match fault {
+            MachineFault::Kill if begins => {
+                self.kills += 1;
+                machine.system().run().killed.insert(ctx.me());
+                self.end_process(ctx);
+            }
+            MachineFault::Kill => {
+                self.kills -= 1;
+                self.restart(ctx);
+            }
+            MachineFault::Reset => {
+                self.step(ctx, Input::Event(&mut || machine.lock().tcp.set_resetting(begins)));
+            }
+            MachineFault::DiskFull => machine.lock().disk.errors.full.set(begins),
+            MachineFault::DiskFail => machine.lock().disk.errors.failing.set(begins),
+            _ => unreachable!("the kernel has no other fault for a machine"),
+        }
+    }
+}
+
+fn drop_runtime(machine: &Machine) {
+    let id = machine.lock().id;
+    let runtime = RUNTIMES.with_borrow_mut(|all| all.remove(&id));
+    // After a real crash no destructor runs, so nobody looks at their failures.
+    let label = format!(
+        "After a crash or a run, a node's tasks are dropped. A thread must end when their channels close, but {}",
+        machine.label()
+    );
+    // A program is killed without running again, so only a closure can block here.
+    machine.system().watchdog.watch(&label, false, || machine.enter(|| drop(runtime)));
+}
+
+/// The power fails, or the run ends.
+impl Drop for Hosted {
+    fn drop(&mut self) {
+        let id = self.machine.lock().id;
+        let disk = self.machine.lock().disk.detach();
+        if !self.is_wiped {
+            self.machine.system().run().disks.insert(id, disk);
+        }
+        if self.machine.system().has_logs.load(std::sync::atomic::Ordering::Relaxed) {
+            let ends = self.machine.lock().tcp.open_ends();
+            self.machine.system().run().open_ends.insert(id, ends);
+        }
+        drop_runtime(&self.machine);
+    }
+}

@@ -1,0 +1,104 @@
+//! The real files and folders that nodes have read. A run repeats only as long as these stay the same.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{File, Metadata};
+use std::hash::Hasher as _;
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+
+use sim_core::digest::Digest;
+
+use crate::System;
+
+/// A message names so many files.
+const MOST_NAMED: usize = 20;
+
+const CHUNK_BYTES: u64 = 1 << 20;
+
+struct Read {
+    /// Differs once it has changed, and is cheap to get.
+    stamp: u64,
+    /// Whether it belongs to the system or to the runtime of a program.
+    is_installed: bool,
+    is_folder: bool,
+}
+
+/// By their names on the disk of a node. A map of paths would compare their components, which takes much longer.
+#[derive(Default)]
+pub(crate) struct RealFiles {
+    read: BTreeMap<std::ffi::OsString, Read>,
+    changed: BTreeSet<PathBuf>,
+}
+
+impl RealFiles {
+    pub(crate) fn note_file(&mut self, key: &Path, metadata: &Metadata, is_installed: bool) {
+        let stamp = Digest::of(&(metadata.len(), metadata.modified().ok()));
+        self.note(key, Read { stamp, is_installed, is_folder: false });
+    }
+
+    pub(crate) fn note_folder(&mut self, key: &Path, names: &impl std::hash::Hash) {
+        self.note(key, Read { stamp: Digest::of(names), is_installed: true, is_folder: true });
+    }
+
+    fn note(&mut self, key: &Path, read: Read) {
+        let stamp = read.stamp;
+        if self.read.entry(key.into()).or_insert(read).stamp != stamp {
+            self.changed.insert(Path::new(".").join(key));
+        }
+    }
+
+    fn files(&self) -> impl Iterator<Item = (&Path, &Read)> {
+        let files = self.read.iter().filter(|(_, read)| !read.is_folder);
+        files.map(|(key, read)| (Path::new(key), read))
+    }
+
+    /// What may explain a result.
+    pub(crate) fn notes(&self) -> Vec<String> {
+        let mut notes = Vec::new();
+        if let Some(list) = list(self.files().filter(|it| !it.1.is_installed).map(|it| it.0)) {
+            notes.push(format!("the nodes read these real files: {list}"));
+        }
+        if let Some(list) = list(self.changed.iter().map(PathBuf::as_path)) {
+            notes.push(format!("these real files or folders changed during the test: {list}"));
+        }
+        notes
+    }
+}
+
+fn list<'a>(paths: impl Iterator<Item = &'a Path>) -> Option<String> {
+    let mut names = Vec::from_iter(paths.map(|path| path.display().to_string()));
+    if names.len() > MOST_NAMED {
+        let more = names.split_off(MOST_NAMED).len();
+        names.push(format!("and {more} more"));
+    }
+    (!names.is_empty()).then(|| names.join(", "))
+}
+
+/// It only has to tell versions apart, and no attacker chooses them.
+fn digest(path: &Path) -> io::Result<String> {
+    let (mut file, mut digest, mut chunk) = (File::open(path)?, Digest::default(), Vec::new());
+    while file.by_ref().take(CHUNK_BYTES).read_to_end(&mut chunk)? > 0 {
+        digest.write(&chunk);
+        chunk.clear();
+    }
+    Ok(format!("{:016x}", digest.finish()))
+}
+
+/// Those of all files that the current search has read.
+pub fn digests() -> BTreeMap<String, String> {
+    let mut digests = BTreeMap::new();
+    for (key, _) in System::current().seen().real_files.files() {
+        if let (Some(name), Ok(digest)) = (key.to_str(), digest(key)) {
+            digests.insert(name.to_owned(), digest);
+        }
+    }
+    digests
+}
+
+/// A note on the files that differ from what a saved case has recorded.
+pub fn changes_since(case: &Path, digests: &BTreeMap<String, String>) -> Option<String> {
+    let has_changed = |path: &Path, then: &String| digest(path).ok().as_ref() != Some(then);
+    let paths = digests.iter().map(|(name, then)| (Path::new(name), then));
+    let list = list(paths.filter(|(path, then)| has_changed(path, then)).map(|it| it.0))?;
+    Some(format!("these real files have changed since {} was saved: {list}", case.display()))
+}

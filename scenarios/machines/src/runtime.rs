@@ -1,0 +1,96 @@
+//! What runs the tasks of one process.
+
+use std::io;
+use std::time::Duration;
+
+use crate::Program;
+use crate::machine::Machine;
+use crate::system::Client;
+
+/// Starts tasks. It runs within the node's runtime, with the state of its client, which is not `Send`.
+pub(crate) type Job = Box<dyn FnOnce(&mut Option<Client>) + Send>;
+
+/// Why a node takes a step.
+pub(crate) enum Input<'a> {
+    Job(Job),
+    /// Changes the machine, which may wake tasks.
+    Event(&'a mut dyn FnMut()),
+}
+
+/// Dropping it is the end of its process.
+pub(crate) trait Runtime {
+    /// Moves the clock, gives the input, and runs until all tasks wait. Returns the time until the next step.
+    fn step(&mut self, passed: Duration, input: Input<'_>) -> Option<Duration>;
+
+    /// Whether a task has been woken since its last step.
+    fn is_woken(&self) -> bool {
+        false
+    }
+}
+
+/// `tick` is the resolution of timers, for a runtime that cannot tell its next deadline.
+pub(crate) fn boot(machine: &Machine, seed: u64, tick: Duration) -> Box<dyn Runtime> {
+    match crate::THREADED.filter(|_| machine.system().intercepts()) {
+        Some(boot) => boot(machine, seed),
+        #[cfg(feature = "closures")]
+        None => Box::new(crate::paused::Paused::new(seed, tick)),
+        #[cfg(not(feature = "closures"))]
+        None => unreachable!("only closures need a tick of {tick:?}"),
+    }
+}
+
+/// Starts a task within a [`Job`].
+pub(crate) fn spawn(_task: impl Future<Output = ()> + 'static) {
+    #[cfg(feature = "closures")]
+    tokio::task::spawn_local(_task);
+}
+
+/// What runs real programs.
+pub(crate) struct Tracer {
+    /// Tries whether one can be launched.
+    pub(crate) check: fn(&Program) -> io::Result<()>,
+    pub(crate) boot: fn(&Machine, &Program) -> io::Result<Box<dyn Runtime>>,
+    pub(crate) kill_all: fn(),
+}
+
+const TRACER: Option<Tracer> = cfg_select! {
+    all(
+        target_os = "linux",
+        target_env = "gnu",
+        target_arch = "x86_64",
+        not(target_feature = "crt-static")
+    ) => Some(crate::os::traced::TRACER),
+    _ => None,
+};
+
+/// An error follows the name of the node.
+fn trace<T>(program: &Program, action: impl FnOnce(Tracer) -> io::Result<T>) -> Result<T, String> {
+    let tracer = TRACER.ok_or_else(|| {
+        io::Error::other("programs need a test that is built for Linux on x86-64, with glibc")
+    });
+    tracer
+        .and_then(action)
+        .map_err(|error| format!("cannot run `{}`: {error}", program.path.display()))
+}
+
+/// Tries whether a program can be launched.
+///
+/// # Errors
+/// Why it cannot, in words that follow the name of its node.
+pub fn check(program: &Program) -> Result<(), String> {
+    trace(program, |tracer| (tracer.check)(program))
+}
+
+pub(crate) fn execute(machine: &Machine, program: &Program) -> Result<Box<dyn Runtime>, String> {
+    if machine.system().seen().fatal.is_some() {
+        return Err("is not started again".to_owned());
+    }
+    trace(program, |tracer| (tracer.boot)(machine, program))
+}
+
+/// Ends the programs of a search that no longer answers.
+pub fn kill_programs() {
+    if let Some(tracer) = TRACER {
+        (tracer.kill_all)();
+    }
+}

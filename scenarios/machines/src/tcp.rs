@@ -1,0 +1,302 @@
+//! Ordered, reliable byte streams over the kernel's messages, which may be lost, duplicated or reordered.
+//!
+//! A listener keeps no state until the third segment of the handshake. It answers with a cookie that names its boot, so
+//! that no segment of an old connection opens one after a restart.
+
+mod segment;
+mod timers;
+mod sender;
+mod connection;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::io::{self, ErrorKind};
+use std::task::{Context, Poll, Waker};
+
+use sim_core::digest::Digest;
+use sim_core::id::NodeId;
+use sim_core::rng::{Draw, Random as _};
+use sim_core::time::{Duration, Time};
+
+pub(crate) use self::connection::Connection;
+use self::connection::RECEIVE_BUFFER;
+use self::segment::{Body, Uncompared};
+pub(crate) use self::segment::{Link, SEGMENT_BYTES, Segment};
+use self::sender::Sender;
+#[cfg_attr(
+    not(all(target_os = "linux", target_env = "gnu")),
+    expect(unused_imports, reason = "only libc sets options")
+)]
+pub(crate) use self::timers::{Keepalive, Options};
+use crate::config::Config;
+use crate::machine::{draw, wait, wake};
+
+const FIRST_EPHEMERAL: u16 = 49_152;
+
+/// `net.core.somaxconn`.
+const LONGEST_BACKLOG: usize = 4096;
+
+/// While the fault `reset` lasts, one in so many transfers of data ends its connection.
+const RESET_ODDS: u64 = 4;
+
+#[derive(Default)]
+pub(crate) struct Listener {
+    /// The only node that reaches it, if it has a loopback address.
+    only: Option<NodeId>,
+    /// Those that its connections begin with.
+    pub(crate) options: Options,
+    pub(crate) limit: usize,
+    backlog: VecDeque<Link>,
+    waiting: Vec<Waker>,
+}
+
+/// The sockets of one boot of a machine.
+pub(crate) struct Tcp {
+    config: Config,
+    me: NodeId,
+    life: u64,
+    random: Draw,
+    pub(crate) now: Time,
+    /// How many faults of the kind `reset` last.
+    resets: u32,
+    opened: u64,
+    pub(crate) listeners: BTreeMap<u16, Listener>,
+    /// Closed ones stay, to recognise late duplicates.
+    connections: BTreeMap<Link, Connection>,
+    /// Those that may have something to send, or a timer.
+    active: BTreeSet<Link>,
+    answers: Vec<Segment>,
+    /// The peers that it has reset in this step, and why.
+    pub(crate) reset_peers: Vec<(NodeId, &'static str)>,
+}
+
+impl Tcp {
+    pub(crate) fn new(config: Config, me: NodeId, life: u64) -> Self {
+        Self {
+            config,
+            me,
+            life,
+            random: draw(Digest::of(&(life, "tcp"))),
+            now: Time::ZERO,
+            resets: 0,
+            opened: 0,
+            listeners: BTreeMap::new(),
+            connections: BTreeMap::new(),
+            active: BTreeSet::new(),
+            answers: Vec::new(),
+            reset_peers: Vec::new(),
+        }
+    }
+
+    /// Closes the sockets of a process that has ended, and takes them from it.
+    pub(crate) fn detach(&mut self) -> Self {
+        while let Some(mut first) = self.listeners.first_entry() {
+            first.get_mut().waiting.clear();
+            let port = *first.key();
+            self.stop_listening(port);
+        }
+        for (link, connection) in self.connections.iter_mut().filter(|(_, it)| !it.is_closed) {
+            connection.close(true);
+            self.active.insert(*link);
+        }
+        std::mem::replace(self, Self::new(self.config.clone(), self.me, 0))
+    }
+
+    pub(crate) fn ephemeral_port(&mut self) -> u16 {
+        self.opened += 1;
+        FIRST_EPHEMERAL + (self.opened % u64::from(u16::MAX - FIRST_EPHEMERAL)) as u16
+    }
+
+    pub(crate) fn listen(&mut self, port: u16, only: Option<NodeId>) -> io::Result<u16> {
+        let port = if port == 0 { self.ephemeral_port() } else { port };
+        if self.listeners.contains_key(&port) {
+            return Err(ErrorKind::AddrInUse.into());
+        }
+        self.listeners
+            .insert(port, Listener { only, limit: LONGEST_BACKLOG, ..Listener::default() });
+        Ok(port)
+    }
+
+    /// The port that a segment dials, if its listener is for another host alone.
+    pub(crate) fn closed_to(&self, from: NodeId, segment: &Segment) -> Option<u16> {
+        let port = segment.link.peer_port;
+        (segment.is_syn() && self.listeners.get(&port)?.only? != from).then_some(port)
+    }
+
+    /// Whether a connection has this port, or has had it a short while ago.
+    pub(crate) fn is_port_held(&self, port: u16) -> bool {
+        self.connections.iter().any(|(link, it)| link.port == port && it.holds_port(self.now))
+    }
+
+    /// Returns those who wait for it.
+    pub(crate) fn stop_listening(&mut self, port: u16) -> Vec<Waker> {
+        let listener = self.listeners.remove(&port).unwrap_or_default();
+        for link in listener.backlog {
+            self.connection(link).abort(ErrorKind::ConnectionReset);
+        }
+        listener.waiting
+    }
+
+    pub(crate) fn poll_accept(&mut self, port: u16, cx: &Context<'_>) -> Poll<Link> {
+        let listener = self.listeners.entry(port).or_default();
+        listener.backlog.pop_front().map_or_else(|| wait(&mut listener.waiting, cx), Poll::Ready)
+    }
+
+    /// Whether a connection waits to be accepted. The next one wakes the caller either way.
+    pub(crate) fn watch_listener(&mut self, port: u16, cx: &Context<'_>) -> bool {
+        let listener = self.listeners.entry(port).or_default();
+        let _ = wait::<()>(&mut listener.waiting, cx);
+        !listener.backlog.is_empty()
+    }
+
+    /// `port` is that of this end, or 0 for any.
+    pub(crate) fn connect(&mut self, port: u16, peer: NodeId, to: std::net::SocketAddr) -> Link {
+        let free = self.ephemeral_port();
+        let link = Link {
+            peer,
+            peer_port: to.port(),
+            port: if port == 0 { free } else { port },
+            is_loopback: to.ip().to_canonical().is_loopback(),
+            number: self.life.wrapping_add(self.opened),
+        };
+        self.open(link).has_dialled = true;
+        link
+    }
+
+    /// Within one machine, Linux has large buffers and splits no write.
+    fn open(&mut self, link: Link) -> &mut Connection {
+        if link.peer != self.me && !self.config.is_of_old_case() {
+            let random = draw(Digest::of(&(self.life, link)));
+            self.connection(link).sender = Sender::drawn(random, self.config.split_writes);
+        }
+        self.connection(link)
+    }
+
+    pub(crate) fn connection(&mut self, link: Link) -> &mut Connection {
+        self.active.insert(link);
+        self.connections.entry(link).or_default()
+    }
+
+    pub(crate) fn time_without_answer(&self) -> Duration {
+        self.connections
+            .values()
+            .map(|it| it.time_without_answer(self.now))
+            .max()
+            .unwrap_or_default()
+    }
+
+    /// The connections that a process still has, each with the time of its last transfer and its state in words.
+    pub(crate) fn open_ends(&self) -> Vec<(Time, Link, String)> {
+        let open = self.connections.iter().filter(|(_, it)| it.is_connected() && !it.is_closed);
+        open.map(|(link, it)| (it.last_transfer, *link, it.describe())).collect()
+    }
+
+    /// Begins or ends the fault `reset`, which first takes all connections to other machines.
+    pub(crate) fn set_resetting(&mut self, begins: bool) {
+        if !begins {
+            self.resets -= 1;
+            return;
+        }
+
+        self.resets += 1;
+        for (link, connection) in &mut self.connections {
+            if link.peer != self.me
+                && connection.is_connected()
+                && !(connection.is_closed && connection.sender.is_empty())
+            {
+                connection.is_injected = true;
+                self.active.insert(*link);
+            }
+        }
+        self.expire();
+    }
+
+    pub(crate) fn receive(&mut self, from: NodeId, segment: Segment) {
+        let is_hit = self.resets > 0
+            && from != self.me
+            && segment.payload() > 0
+            && self.random.below(RESET_ODDS) == 0;
+        let Segment { link: theirs, mut cookie, window, body } = segment;
+        let link = theirs.reversed(from);
+
+        let listener =
+            self.listeners.get_mut(&link.port).filter(|it| it.only.is_none_or(|only| only == from));
+        let mut answer = None;
+        match (&body, listener) {
+            _ if self.connections.contains_key(&link) => {}
+            // The peer will try again.
+            (Body::Syn | Body::Part(..), Some(listener))
+                if listener.backlog.len() > listener.limit.min(LONGEST_BACKLOG) => {}
+            (Body::Syn, Some(listener)) => {
+                cookie = Some(self.life);
+                answer =
+                    Some((Body::Cookie, listener.options.receive_buffer.unwrap_or(RECEIVE_BUFFER)));
+            }
+            (Body::Part(..), Some(listener)) if cookie == Some(self.life) => {
+                listener.backlog.push_back(link);
+                wake(&mut listener.waiting);
+                let options = listener.options;
+                let connection = self.open(link);
+                (connection.cookie, connection.options) = (cookie, options);
+            }
+            (Body::Syn | Body::Part(..) | Body::Probe, _) => {
+                answer = Some((Body::Reset { after: 0, is_injected: false }, 0));
+            }
+            _ => {}
+        }
+
+        if let Some(connection) = self.connections.get_mut(&link) {
+            self.active.insert(link);
+            if is_hit && connection.is_connected() {
+                connection.is_injected = true;
+                connection.expire(self.now);
+            }
+            answer = connection
+                .receive(self.now, cookie, window.0, body)
+                .map(|body| (body, connection.window()));
+        }
+        self.answers.extend(answer.map(|(body, window)| Segment {
+            link,
+            cookie,
+            window: Uncompared(window),
+            body,
+        }));
+    }
+
+    /// Ends the connections whose time is up. That wakes tasks, so it belongs to the beginning of a step.
+    pub(crate) fn expire(&mut self) {
+        for link in &self.active {
+            self.connections.get_mut(link).expect("none is ever removed").expire(self.now);
+        }
+    }
+
+    /// Sends what is due. Returns when it next has something to do.
+    pub(crate) fn flush(&mut self, mut send: impl FnMut(NodeId, Segment)) -> Option<Time> {
+        self.answers.drain(..).for_each(|segment| send(segment.link.peer, segment));
+
+        let mut soonest: Option<Time> = None;
+        self.active.retain(|&link| {
+            let connection = self.connections.entry(link).or_default();
+            self.reset_peers
+                .extend(connection.reset_reason.take().map(|reason| (link.peer, reason)));
+            let can_be_hit =
+                self.resets > 0 && link.peer != self.me && connection.sender.has_news();
+            if can_be_hit && self.random.below(RESET_ODDS) == 0 {
+                connection.is_injected = true;
+                connection.sender.lose_news();
+            }
+
+            // Its tasks can learn of that only in the next step, and until then it sends nothing.
+            let (cookie, window) = (connection.cookie, connection.window());
+            let next = if connection.is_injected && !connection.is_dead {
+                Some(self.now)
+            } else {
+                connection.flush(self.now, |body| {
+                    send(link.peer, Segment { link, cookie, window: Uncompared(window), body });
+                })
+            };
+            soonest = soonest.into_iter().chain(next).min();
+            next.is_some()
+        });
+        soonest
+    }
+}

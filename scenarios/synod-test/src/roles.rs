@@ -1,0 +1,47 @@
+//! Finds out what the nodes do when there is no fault.
+//!
+//! A run with faults cannot tell a follower from a member that is stuck, or a finished job from a worker that has given up.
+//! A search that has met such a node is therefore followed by one run without faults. If that shows the node in another
+//! role, the search is made again with settings that say so. A saved case then has those settings too.
+
+use machines::System;
+use scenarios::testing::{self, Task};
+use sim_core::time::Time;
+
+/// The operations of that run, for each node. Clients that choose a node at random then reach all of them.
+const OPERATIONS: usize = 12;
+
+/// Returns the settings under which the last search would have been stricter.
+pub(crate) fn stricter_settings(task: &Task) -> Result<Vec<String>, String> {
+    let system = System::current();
+    let is_open = |key: &str| {
+        let is_set = |word: &String| word.trim_start_matches("protocol.").starts_with(key);
+        system.must_recover && !task.settings.iter().any(is_set)
+    };
+    let doubts_service = is_open("all_serve=") && system.seen().has_doubted_a_node;
+    let mut exits = system.seen().exits.clone();
+    if !is_open("may_exit=") {
+        exits.clear();
+    }
+    if !doubts_service && exits.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    // A job gets at least as long as it has taken under faults.
+    let longest = exits.values().max().map_or_else(Default::default, |at| at.since(Time::ZERO));
+    let changes = [
+        format!("requests={}", OPERATIONS * system.nodes.len()),
+        format!("linger={}", longest + system.timescale()),
+    ];
+    testing::run_without_faults(task, &changes)?;
+
+    let (roles, mut settings) = (system.roles(), Vec::new());
+    if doubts_service && roles.have_served_together {
+        settings.push("protocol.all_serve=true".to_owned());
+    }
+    if exits.keys().any(|node| !roles.exited.contains(node)) {
+        let jobs = Vec::from_iter(roles.exited.iter().map(|node| node.0.to_string()));
+        settings.push(format!("protocol.may_exit=[{}]", jobs.join(",")));
+    }
+    Ok(settings)
+}
