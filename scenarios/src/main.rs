@@ -3,5 +3,7 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    #[cfg(feature = "machines")]
+    scenarios::install_machines(machines::entry(scenarios::command::check::judge));
     scenarios::main_with(&[protocols::REGISTRY])
 }

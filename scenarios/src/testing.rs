@@ -1,14 +1,18 @@
-//! The search as `synod-test` uses it.
+//! The search as tests use it: those of `synod-test`, and `synod test` for a file of machines.
 
 mod progress;
+#[cfg(feature = "command-line")]
+pub(crate) mod machines;
 pub mod story;
 pub mod summary;
 pub(crate) mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
 use records::guard::guarded;
+use sim_core::machine::Evidence;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, Time};
@@ -24,6 +28,7 @@ use crate::debug::search::{
 };
 use crate::debug::shrink;
 use crate::load::point::Point;
+use crate::load::scenario::Scenario;
 
 /// What a test asks for.
 #[non_exhaustive]
@@ -199,18 +204,23 @@ pub fn run_without_faults(task: &Task, changes: &[String]) -> Result<Outcome, St
 
 fn run(task: &Task) -> Result<Found, String> {
     let (scenario, kinds) = words::read(task)?;
+    run_on(&scenario, kinds, task, &AtomicBool::new(false)).map(|(found, _)| found)
+}
+
+/// Also returns what the runs of a file of machines have shown.
+fn run_on(
+    scenario: &Scenario,
+    kinds: Option<Vec<&'static str>>,
+    task: &Task,
+    interrupted: &AtomicBool,
+) -> Result<(Found, Evidence), String> {
     let words = task.faults.as_ref().map_or_else(|| "all".to_owned(), |words| words.join(" "));
     let request = Request {
-        scenario: &scenario,
+        scenario,
         corpus: Corpus::exclusive(&task.folder),
         first: task.first_seed,
         budget: Budget::Cases(task.runs),
-        test: Some(TestModel {
-            kinds: kinds.as_deref(),
-            words,
-            known: &task.known,
-            files: task.files,
-        }),
+        test: Some(TestModel { kinds: kinds.as_deref(), words, known: &task.known }),
     };
     let search = Search::new(&request);
     if let Some(kind) = kinds.iter().flatten().find(|kind| !search.draws(kind)) {
@@ -225,8 +235,16 @@ fn run(task: &Task) -> Result<Found, String> {
     named.extend(written.iter().map(|spec| policy.name(&spec.fault)));
 
     let faults = policy.names().map(|name| (name, 0)).collect();
-    let mut client =
-        Client { task, faults, shrinking: None, is_bare: false, progress: Progress::new(task) };
+    let mut client = Client {
+        task,
+        faults,
+        evidence: Evidence::default(),
+        shrinking: None,
+        is_bare: false,
+        progress: Progress::new(task),
+        begun: AtomicU64::new(0),
+        interrupted,
+    };
     let Report { replayed, tally, finding, difference } = search.run(&mut client);
     if let Some((file, reason)) = replayed.invalid.first() {
         return Err(format!(
@@ -257,7 +275,7 @@ fn run(task: &Task) -> Result<Found, String> {
     for (text, count) in &tally.known {
         notes.push(format!("{count} of {} runs failed with {text:?}, which is known", tally.runs));
     }
-    Ok(Found {
+    let found = Found {
         known: tally.known.values().chain(tally.skipped.values()).sum(),
         files: replayed.files,
         runs: tally.runs,
@@ -270,23 +288,39 @@ fn run(task: &Task) -> Result<Found, String> {
         counterexample,
         is_first_run_special: difference.as_ref().is_some_and(|text| text.starts_with(FIRST_RUN)),
         difference,
-    })
+    };
+    Ok((found, client.evidence))
 }
 
 struct Client<'a> {
     task: &'a Task,
     faults: BTreeMap<&'static str, u64>,
+    evidence: Evidence,
     /// The real time since a finding, and the work that had been done before it.
     shrinking: Option<(Stopwatch, u64)>,
     /// Whether the finding came before any fault and operation, as when a program cannot start.
     is_bare: bool,
     progress: Progress<'a>,
+    /// The runs that have begun.
+    begun: AtomicU64,
+    interrupted: &'a AtomicBool,
 }
 
 impl Observer for Client<'_> {
-    fn goes_on(&mut self, tally: &Tally) -> bool {
-        self.progress.report(|| format!("{} of {} runs", tally.runs, self.task.runs));
-        true
+    fn goes_on(&mut self, _: &Tally) -> bool {
+        !self.interrupted.load(Relaxed)
+    }
+
+    fn is_interrupted(&self) -> bool {
+        let begun = self.begun.fetch_add(1, Relaxed);
+        self.progress.report(|| format!("{begun} of {} runs", self.task.runs));
+        self.interrupted.load(Relaxed)
+    }
+
+    fn files(&self, point: &Point) -> BTreeMap<String, String> {
+        let Some(programs) = point.simulation.programs() else { return (self.task.files)() };
+        let digest = |name: &String| Some((name.clone(), programs.digest(name)?));
+        self.evidence.real_files.iter().filter_map(digest).collect()
     }
 
     fn ran(&mut self, point: &Point, outcome: &Outcome) {
@@ -296,6 +330,9 @@ impl Observer for Client<'_> {
             BTreeSet::from_iter(effective.map(|strike| policy.name(&specs[strike.fault].fault)))
         {
             *self.faults.entry(name).or_default() += 1;
+        }
+        if let Some(programs) = point.simulation.programs() {
+            self.evidence.add(programs.last_evidence());
         }
         (self.task.after_run)();
     }
@@ -324,7 +361,10 @@ impl Observer for Client<'_> {
         if self.shrinking.is_some() {
             self.progress.report(|| "shrinking; the smallest case so far is saved".to_owned());
         }
-        self.is_bare || self.is_out_of_time() || self.is_out_of_work()
+        self.is_bare
+            || self.is_out_of_time()
+            || self.is_out_of_work()
+            || self.interrupted.load(Relaxed)
     }
 }
 
@@ -353,6 +393,8 @@ impl Client<'_> {
 
         if self.is_bare {
             origin += ", before any fault or operation";
+        } else if self.interrupted.load(Relaxed) && !kept.shrunk.is_finished {
+            origin += ", and partly shrunk until the interruption, to";
         } else if self.is_out_of_time() && !kept.shrunk.is_finished {
             origin += &format!(
                 ", and partly shrunk; the clock stopped shrinking after {:?} (`shrink_for`), at",
@@ -372,5 +414,5 @@ fn is_bare(point: &Point, outcome: &Outcome) -> bool {
     let first_operation = Time::ZERO + point.simulation.workload().start;
     Policy::of(point.entry).is_slow(point)
         && point.simulation.setup().faults.is_empty()
-        && outcome.first_violation().is_some_and(|it| it.at < first_operation)
+        && outcome.breaches.first().is_some_and(|it| it.at < first_operation)
 }

@@ -88,6 +88,11 @@ impl Default for Config {
 }
 
 impl Config {
+    /// The usual one of a machine that no kernel has set up.
+    pub(crate) fn of_programs() -> Self {
+        Self { tearing: Some(Tearing::Sectors), ..Self::default() }
+    }
+
     pub(crate) const fn has_calm_phase(&self) -> bool {
         self.calm_phase && !self.is_of_old_case()
     }

@@ -89,6 +89,14 @@ pub(crate) fn identity(path: &Path, inode: Inode) -> u64 {
     if inode == DIRECTORY { Digest::of(&path) } else { inode }
 }
 
+/// The files of a disk on which all is durable.
+#[derive(Clone)]
+pub(crate) struct Snapshot {
+    image: Image,
+    attributes: BTreeMap<u64, Attributes>,
+    link_targets: BTreeMap<Inode, PathBuf>,
+}
+
 pub(crate) struct Disk {
     config: Config,
     pub(crate) rules: Rules,
@@ -199,6 +207,29 @@ impl Disk {
             self.written += 1;
         }
         losses
+    }
+
+    /// What it would have after a clean shutdown.
+    pub(crate) fn snapshot(&mut self) -> Snapshot {
+        let Self { image, attributes, link_targets, .. } = self.detach();
+        Snapshot { image, attributes, link_targets }
+    }
+
+    /// Fills a new disk. The pages stay shared until they are written.
+    pub(crate) fn restore(&mut self, snapshot: &Snapshot) {
+        assert!(self.log.is_empty(), "only a new disk is restored");
+        Snapshot {
+            image: self.image,
+            attributes: self.attributes,
+            link_targets: self.link_targets,
+        } = snapshot.clone();
+        self.at_boot = self.image.clone();
+    }
+
+    /// Ends all syncs at once, without a kernel. Returns the threads that wait for them.
+    pub(crate) fn finish_syncs(&mut self) -> Vec<Waker> {
+        self.receipts.clear();
+        self.set_durable(DiskMark(self.written))
     }
 
     /// Takes the disk from a process that has ended. Its threads are left with a copy, which nobody else sees.

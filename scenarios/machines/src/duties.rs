@@ -29,6 +29,8 @@ pub enum Duty {
     Serve,
     /// A node has each acknowledged write.
     Keep,
+    /// The first client of a file ends its last round.
+    Finish,
 }
 
 impl Duty {
@@ -77,7 +79,7 @@ impl Checker<u32, Note> for Duties {
         let mut first_open = None;
         for ((duty, host), (since, why)) in &self.open {
             let is_excused = match duty {
-                Duty::Succeed => false,
+                Duty::Succeed | Duty::Finish => false,
                 // A node may rightly give up each time that it misses another, which a permanent fault holds down.
                 Duty::StayUp => (sound.len() as usize) < system.nodes.len(),
                 Duty::Run | Duty::Serve | Duty::Keep => !sound.contains(*host),
@@ -102,7 +104,7 @@ impl Checker<u32, Note> for Duties {
 }
 
 pub(crate) fn recovery(is_required: bool) -> Property<u32, Note> {
-    let kinds = &[Duty::Run, Duty::StayUp, Duty::Succeed, Duty::Serve];
+    let kinds = &[Duty::Run, Duty::StayUp, Duty::Succeed, Duty::Serve, Duty::Finish];
     Property {
         // An invariant of a test without `recovers` may have that name.
         name: if is_required { RECOVERY } else { "calm phase" },

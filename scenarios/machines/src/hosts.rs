@@ -20,13 +20,16 @@ pub(crate) fn literal(host: &str) -> Option<IpAddr> {
 impl System {
     /// How stories call a node or a client.
     pub(crate) fn label(&self, id: NodeId) -> String {
+        if let Some(name) = self.cluster.as_ref().and_then(|cluster| cluster.name(id)) {
+            return name.to_owned();
+        }
         id.index()
             .checked_sub(self.nodes.len())
             .map_or_else(|| id.to_string(), |client| format!("c{client}"))
     }
 
-    fn hosts(&self) -> impl Iterator<Item = NodeId> {
-        (0..(self.nodes.len() + self.clients.len()) as u32).map(NodeId)
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = NodeId> {
+        (0..(self.nodes.len() + self.client_count()) as u32).map(NodeId)
     }
 
     pub(crate) fn resolve(&self, host: &str) -> Option<IpAddr> {
@@ -40,6 +43,7 @@ impl System {
         let mut text = "127.0.0.1 localhost\n".to_owned();
         for id in self.hosts() {
             let name = self.names.iter().find(|(_, node)| *node == id.index());
+            let name = name.filter(|_| self.cluster.is_none());
             text += &format!(
                 "{} {} {}\n",
                 address(id, 0).ip(),

@@ -76,6 +76,16 @@ impl Invariant {
         }
     }
 
+    /// A safety property of a file. The outcome of a run says whether it was checked.
+    pub(crate) fn new(
+        name: &'static str,
+        checker: impl Fn() -> Check + Send + Sync + 'static,
+    ) -> Self {
+        let (mode, checker, is_reached) =
+            (Mode::Always, Box::new(move |_| checker()), Arc::default());
+        Self { name, mode, subject: "", checker, is_reached, is_acknowledgement: None }
+    }
+
     pub(crate) fn property(&self) -> Property<u32, Note> {
         let class = match self.mode {
             Mode::Eventually | Mode::ReadBack => Class::Liveness,

@@ -43,6 +43,7 @@ mod system;
 mod tcp;
 mod udp;
 mod node;
+mod cluster;
 #[cfg(feature = "closures")]
 pub mod fs;
 #[cfg(feature = "closures")]
@@ -59,6 +60,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use sim_core::time::Duration;
 
+pub use self::cluster::entry;
 pub use self::node::{call, call_with, me, random, record, recv, send, wall_clock};
 pub use self::problem::Op;
 pub use self::program::{Line, Program};

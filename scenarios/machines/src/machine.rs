@@ -88,6 +88,10 @@ pub(crate) enum Output {
     Ended(Result<(), String>),
     /// The first client has looked for writes at this node, and says of each whether it is there.
     ReadBack(NodeId, Result<Vec<bool>, String>),
+    /// A client that is a program has printed a line of JSON.
+    Answer(String),
+    /// A program has written a line to the file of its assertions.
+    Report(String),
 }
 
 #[derive(Default)]
@@ -121,6 +125,10 @@ impl State {
             udp: Udp::default(),
             disk: Disk::new(config, life),
         }
+    }
+
+    pub(crate) const fn set_clocks(&mut self, monotonic: Time, wall: Time) {
+        (self.wall_clock, self.disk.wall_clock, self.tcp.now) = (wall, wall, monotonic);
     }
 }
 

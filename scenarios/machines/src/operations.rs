@@ -56,13 +56,13 @@ impl Operations {
         self.made += 1;
 
         let system = System::current();
-        Op::new(self.made - 1, ctx.me().index() - system.nodes.len(), system.clients.len(), seed)
+        Op::new(self.made - 1, ctx.me().index() - system.nodes.len(), system.client_count(), seed)
     }
 
     pub(crate) fn end(&mut self, result: Result<(), String>, ctx: &mut Context<'_, Hosted>) {
         let system = System::current();
         if let Some(request) = self.queue.pop_front().expect("an operation ends once") {
-            ctx.answer(request, Note::Ended);
+            ctx.answer(request, Note::of_end(result.is_ok()));
         }
         wait_for_client(ctx);
 
@@ -111,7 +111,7 @@ impl Operations {
     /// The run stops waiting for a client that hangs. Its operations go on.
     pub(crate) fn give_up(&mut self, ctx: &mut Context<'_, Hosted>) {
         for request in self.queue.iter_mut().filter_map(Option::take) {
-            ctx.answer(request, Note::Ended);
+            ctx.answer(request, Note::of_end(false));
         }
         if !self.queue.is_empty() && !std::mem::replace(&mut self.is_hung, true) {
             System::current().run().counts.hung += 1;
@@ -195,7 +195,7 @@ fn review_members(ctx: &mut Context<'_, Hosted>) -> bool {
     !run.suspects.is_empty()
 }
 
-fn calm_interval() -> Duration {
+pub(crate) fn calm_interval() -> Duration {
     Duration::from_nanos(System::current().timescale().as_nanos().div_ceil(CALM_RATE))
 }
 

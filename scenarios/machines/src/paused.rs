@@ -27,6 +27,7 @@ impl Runtime for Paused {
         self.tasks.step(passed, self.tick, || match input {
             Input::Job(job) => job(&mut self.client),
             Input::Event(event) => event(),
+            Input::Line(_) | Input::Halt(_) => unreachable!("only programs get these"),
         })
     }
 }

@@ -6,16 +6,19 @@ use std::fmt::{self, Debug};
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use sim_core::checker::Property;
+use sim_core::checker::{End, Property};
+use sim_core::gauge::{Gauge, Measure, Metric, Reading};
+use sim_core::history::Entry;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::machine::words::{CALM, ENDED, PRINTS};
-use sim_core::meaning::About;
-use sim_core::problem::{Answer, Client, Problem, Promise};
+use sim_core::meaning::{self, About, Described, meanings, metrics};
+use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise};
 use sim_core::rng::{ChaCha, Draw, Random as _};
 use sim_core::time::Time;
 use sim_core::workload::{GivenOperation, Retry, Workload};
 
 use crate::Line;
+use crate::cluster::history::Meaning;
 use crate::duties::{self, Duty};
 use crate::machine::draw;
 use crate::system::Run;
@@ -116,6 +119,23 @@ pub enum Note {
     Owes(Duty, NodeId, Time, Uncompared<String>),
     /// It has done that now.
     Fulfils(Duty, NodeId),
+    /// An operation has ended, and given no service.
+    Failed,
+    /// A line of the story of a client that is a program.
+    Operation(String, Meaning),
+    /// An assertion of a program is violated.
+    Assertion(String),
+}
+
+impl Note {
+    /// Only the runs of a file are measured. The saved cases of closures have no failed requests.
+    pub(crate) fn of_end(has_succeeded: bool) -> Self {
+        if has_succeeded || System::current().cluster.is_none() {
+            Self::Ended
+        } else {
+            Self::Failed
+        }
+    }
 }
 
 impl Debug for Note {
@@ -129,7 +149,9 @@ impl Debug for Note {
             Self::Return(operation, result) => write!(f, "{operation:?} returns {result:?}"),
             Self::NoEffect(operation) => write!(f, "{operation:?} fails without an effect"),
             Self::Failure(text) => write!(f, "fails: {}", text.lines().next().unwrap_or_default()),
-            Self::Ended => f.write_str(ENDED),
+            Self::Ended | Self::Failed => f.write_str(ENDED),
+            Self::Operation(words, _) => f.write_str(words),
+            Self::Assertion(witness) => f.write_str(witness),
             Self::Owes(..) | Self::Fulfils(..) => f.write_str(CALM),
         }
     }
@@ -143,18 +165,39 @@ impl Client<Self> for Tested {
     }
 }
 
+/// The kernel measures these itself, except for the lost writes, which a cluster adds after its last round.
+const MEASURED: &[Described] = &[
+    Described::AVAILABILITY,
+    Described::USUAL_LATENCY,
+    Described::LOST_WRITES,
+    Described::LOST_SPAN,
+];
+
+impl Gauge<u32, Note> for Tested {
+    fn observe(&mut self, _: &Entry<u32, Note>) {}
+
+    fn conclude(&mut self, _: &End) -> Reading {
+        Reading { measures: vec![Measure::None; MEASURED.len()], points: Vec::new() }
+    }
+}
+
 impl Problem for Tested {
     const NAME: &'static str = "test";
     const SUMMARY: &'static str = "the invariants of a test";
     // No contract guarantees it, which tells the kernel that clients are owed no answer.
     const PROPERTIES: &'static [&'static str] = &["termination"];
-    const ABOUT: About = About { answers: "", metrics: &[], is_service: true };
+    const METRICS: &'static [Metric] = &metrics::<{ MEASURED.len() }>(MEASURED);
+    const MEANINGS: &'static [meaning::Meaning] = &meanings::<{ MEASURED.len() }>(MEASURED);
+    const ABOUT: About = About { answers: "", metrics: &["unavailable_ms"], is_service: true };
     type Request = u32;
     type Indication = Note;
     type Load = ();
 
     fn workload(_: Cluster) -> Workload {
-        let rate = format!("{:.3}/s", 5e3 / System::current().timescale().as_millis_f64());
+        // The runs of a file measure outages, which are only as exact as the time between two operations.
+        let each_timescale = if System::current().cluster.is_some() { 20.0 } else { 5.0 };
+        let seconds = System::current().timescale().as_millis_f64() / 1e3;
+        let rate = format!("{:.3}/s", each_timescale / seconds);
         let usual = Workload::open(1, rate.parse().expect("the timescale is bounded"));
         Workload {
             retry: Retry::Never,
@@ -179,8 +222,12 @@ impl Problem for Tested {
         }
     }
 
-    fn answer(_: &Note) -> Answer {
-        Answer::Done
+    fn answer(note: &Note) -> Answer {
+        if matches!(note, Note::Failed) { Answer::Refused } else { Answer::Done }
+    }
+
+    fn gauge((): &(), _: Cluster) -> Option<ProblemGauge<Self>> {
+        Some(Box::new(Self))
     }
 
     fn properties(_: Cluster, _: &Promise) -> Vec<Property<u32, Note>> {

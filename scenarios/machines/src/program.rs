@@ -88,13 +88,17 @@ impl Program {
     /// If the name could not stand in `/etc/passwd`.
     #[track_caller]
     pub fn user(mut self, name: &str) -> Self {
-        let is_allowed = |letter: char| letter.is_alphanumeric() || "._-".contains(letter);
         assert!(
-            !name.is_empty() && name.chars().all(is_allowed),
+            Self::is_user(name),
             "the user is {name:?}, but must be a name such as \"postgres\""
         );
         self.user = Some(name.to_owned());
         self.env("USER", name).env("LOGNAME", name)
+    }
+
+    pub(crate) fn is_user(name: &str) -> bool {
+        let is_allowed = |letter: char| letter.is_alphanumeric() || "._-".contains(letter);
+        !name.is_empty() && name.chars().all(is_allowed)
     }
 
     /// Sets the bytes of memory that its machine has, by default 8 GiB. The test fails if the program uses more.

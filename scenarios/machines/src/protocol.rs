@@ -2,6 +2,7 @@
 
 mod life;
 mod client;
+mod lines;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 
+use crate::cluster::driver::Driver;
 use crate::config::Config;
 use crate::disk::{Guarantee, Receipt, Rules, WRITE_BACK_INTERVAL};
 use crate::duties::RECOVERY;
@@ -27,12 +29,12 @@ use crate::machine::{Machine, Output, Packet};
 use crate::operations::Operations;
 use crate::problem::{Note, Tested};
 use crate::runtime::{Input, Runtime};
-use crate::span;
 use crate::supervisor::Cause;
-use crate::system::{Node, System};
+use crate::system::System;
+use crate::{Line, span};
 
 /// Where the search aims its crashes.
-const DISK: CoverageMark = CoverageMark {
+pub(crate) const DISK: CoverageMark = CoverageMark {
     name: "disk",
     summary: "a node has written or synced",
     sign: MarkCondition::Named,
@@ -42,7 +44,7 @@ const DISK: CoverageMark = CoverageMark {
 const BEFORE_SYNC: ProtocolEvent = ProtocolEvent::Prepared { term: 0, index: 0 };
 
 /// A client has been told that its write has succeeded.
-const ACKNOWLEDGED: ProtocolEvent = ProtocolEvent::Learned;
+pub(crate) const ACKNOWLEDGED: ProtocolEvent = ProtocolEvent::Learned;
 
 // These are not `Send`. A thread has one run at a time, and a run one process of each node.
 thread_local!(static RUNTIMES: RefCell<BTreeMap<NodeId, Box<dyn Runtime>>> = const { RefCell::new(BTreeMap::new()) });
@@ -60,6 +62,12 @@ pub enum Timer {
     ReadBack,
     /// Linux writes old changes back to the disk.
     WriteBack,
+    /// A client that is a program gets its next line, or is late with its answer.
+    Feed,
+    Answer,
+    /// The first such client tries `setup`, or the next operation of the last round.
+    Setup,
+    LastRound,
 }
 
 /// One boot of a machine.
@@ -71,6 +79,8 @@ pub struct Hosted {
     now: Time,
     due: Option<Time>,
     operations: Operations,
+    /// That of a client which is a program.
+    driver: Option<Driver>,
     /// The faults that keep the process from starting.
     kills: u32,
     is_wiped: bool,
@@ -82,10 +92,7 @@ impl Hosted {
     fn step(&mut self, ctx: &mut Context<'_, Self>, input: Input<'_>) {
         let passed = real(ctx.elapsed().since(self.now));
         self.now = ctx.elapsed();
-        let mut state = self.machine.lock();
-        state.wall_clock = self.machine.system().dated(ctx.wall_clock());
-        (state.disk.wall_clock, state.tcp.now) = (state.wall_clock, self.now);
-        drop(state);
+        self.machine.lock().set_clocks(self.now, self.machine.system().dated(ctx.wall_clock()));
 
         let sleep = self.run_tasks(ctx.me(), passed, input);
         let resend = self.flush(ctx);
@@ -123,7 +130,7 @@ impl Hosted {
             };
             let step = || self.machine.enter(|| runtime.step(passed, input));
             let system = self.machine.system();
-            let is_program = matches!(system.nodes.get(me.index()), Some(Node::Program(_)));
+            let is_program = system.program_of(me).is_some();
             let sleep = system.watchdog.watch(self.machine.label(), is_program, step);
 
             // A node runs only in its own steps, and only a message can give it one.
@@ -149,6 +156,8 @@ impl Hosted {
                 Output::Note(note) => self.indicate(note, ctx),
                 Output::Log(line) => ctx.log(line),
                 Output::Ended(result) => self.end_operation(result, ctx),
+                Output::Answer(line) => self.take_answer(&line, ctx),
+                Output::Report(line) => self.take_report(&line, ctx),
                 Output::ReadBack(node, result) => {
                     machine.system().run().read_back.end_reading(node, result, ctx);
                 }
@@ -210,6 +219,12 @@ impl Hosted {
             system.run().read_back.add(value, system, ctx);
         }
 
+        if let Note::Record(value) = &note
+            && let Some(line) = value.get::<Line>().filter(|_| system.cluster.is_some())
+        {
+            system.run().printed.push((ctx.elapsed(), line.clone()));
+        }
+
         let is_acknowledgement = system.judges_of_writes().any(|judge| judge(&note));
         ctx.indicate(note);
         if is_acknowledgement {
@@ -236,15 +251,15 @@ fn with_causes(error: &dyn Error) -> String {
 }
 
 /// A test without clients still has one in the kernel, which sets the length of a run.
-fn has_closure(client: NodeId) -> bool {
+fn makes_operations(client: NodeId) -> bool {
     let system = System::current();
-    client.index() < system.nodes.len() + system.clients.len()
+    client.index() < system.nodes.len() + system.client_count()
 }
 
 impl Protocol for Hosted {
     const NAME: &'static str = "closures";
     const SUMMARY: &'static str = "the async code of a test";
-    const MARKS: &'static [CoverageMark] = &[DISK];
+    const MARKS: &'static [CoverageMark] = &[DISK, CoverageMark::LOCAL_READ];
     const CLIENTS_ON_NETWORK: bool = true;
     const HAS_COMMIT_MARKERS: bool = true;
     const IS_MACHINE: bool = true;
@@ -305,13 +320,22 @@ impl Protocol for Hosted {
             for loss in losses {
                 ctx.log(loss);
             }
+        } else if let Some(prepared) = machine.system().prepared.get(&id) {
+            machine.lock().disk.restore(&prepared.disk);
         }
+
+        let system = machine.system();
+        let cluster =
+            system.cluster.as_ref().filter(|_| !system.is_node(id) && makes_operations(id));
+        let driver =
+            cluster.map(|cluster| Driver::new(cluster, id.index() - system.nodes.len(), ctx));
         Self {
             machine,
             booted: ctx.elapsed(),
             now: ctx.elapsed(),
             due: None,
             operations: Operations::default(),
+            driver,
             kills: 0,
             is_wiped: false,
             exit: None,
@@ -325,7 +349,7 @@ impl Protocol for Hosted {
             MachineEvent::Ends(fault) => self.set_fault(fault, false, ctx),
             MachineEvent::Wiped => self.is_wiped = true,
             MachineEvent::FirstFault => self.machine.system().run().has_faults = true,
-            MachineEvent::Calm if ctx.config().has_calm_phase() && has_closure(ctx.me()) => {
+            MachineEvent::Calm if ctx.config().has_calm_phase() && makes_operations(ctx.me()) => {
                 self.begin_calm(ctx);
             }
             _ => {}
@@ -333,11 +357,11 @@ impl Protocol for Hosted {
     }
 
     fn on_request(&mut self, request: OpId, seed: u32, ctx: &mut Context<'_, Self>) {
-        if !has_closure(ctx.me()) || self.machine.system().run().has_failed {
+        if !makes_operations(ctx.me()) || self.machine.system().run().has_failed {
             return ctx.answer(request, Note::Ended);
         }
         let op = self.operations.add(Some(request), seed, ctx);
-        self.operate(op, ctx);
+        self.operate(op, false, ctx);
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
@@ -362,12 +386,13 @@ impl Protocol for Hosted {
             Timer::GiveUp => self.operations.give_up(ctx),
             Timer::Calm => {
                 if let Some(op) = self.operations.continue_calm(ctx) {
-                    self.operate(op, ctx);
+                    self.operate(op, true, ctx);
                 }
             }
             Timer::Restart => self.restart(ctx),
             Timer::Steady => self.become_steady(ctx),
             Timer::ReadBack => self.read_back(ctx),
+            Timer::Feed | Timer::Answer | Timer::Setup | Timer::LastRound => self.drive(timer, ctx),
             Timer::WriteBack => {
                 self.machine.lock().disk.write_back();
                 self.flush_disk(ctx);

@@ -52,6 +52,10 @@ impl RealFiles {
         files.map(|(key, read)| (Path::new(key), read))
     }
 
+    pub(crate) fn names(&self) -> BTreeSet<String> {
+        self.files().filter_map(|(key, _)| Some(key.to_str()?.to_owned())).collect()
+    }
+
     /// What may explain a result.
     pub(crate) fn notes(&self) -> Vec<String> {
         let mut notes = Vec::new();
@@ -75,7 +79,7 @@ fn list<'a>(paths: impl Iterator<Item = &'a Path>) -> Option<String> {
 }
 
 /// It only has to tell versions apart, and no attacker chooses them.
-fn digest(path: &Path) -> io::Result<String> {
+pub(crate) fn digest(path: &Path) -> io::Result<String> {
     let (mut file, mut digest, mut chunk) = (File::open(path)?, Digest::default(), Vec::new());
     while file.by_ref().take(CHUNK_BYTES).read_to_end(&mut chunk)? > 0 {
         digest.write(&chunk);

@@ -15,6 +15,10 @@ pub(crate) enum Input<'a> {
     Job(Job),
     /// Changes the machine, which may wake tasks.
     Event(&'a mut dyn FnMut()),
+    /// For the standard input of a client that is a program.
+    Line(&'a str),
+    /// Ends a program, and fails the run with these words and its last output.
+    Halt(&'a str),
 }
 
 /// Dropping it is the end of its process.
@@ -66,7 +70,7 @@ const TRACER: Option<Tracer> = cfg_select! {
 /// An error follows the name of the node.
 fn trace<T>(program: &Program, action: impl FnOnce(Tracer) -> io::Result<T>) -> Result<T, String> {
     let tracer = TRACER.ok_or_else(|| {
-        io::Error::other("programs need a test that is built for Linux on x86-64, with glibc")
+        io::Error::other("real programs run only on Linux for x86-64, in a build with glibc")
     });
     tracer
         .and_then(action)

@@ -7,8 +7,6 @@ use crate::disk::{Guarantee, Rules};
 /// Under other rules a power failure draws other losses, so one run that passes may only have been lucky.
 const DRAWS: u64 = 8;
 
-const COMMON: &str = r#".set("file_system=common")"#;
-
 /// Runs the case again, and returns the reason of whatever failure that has.
 type Case<'a> = &'a dyn Fn() -> Option<String>;
 
@@ -23,6 +21,7 @@ pub fn explain(first_reason: &str, case: Case<'_>) -> Option<String> {
         announce("running the case under a milder disk, which takes up to some dozen runs");
     }
 
+    let common = system.setting("file_system", "common");
     let passes = |rules: Rules| failure_under(case, rules).is_none();
     let depends = |rule: &str, setting: &str| {
         format!(
@@ -32,7 +31,7 @@ pub fn explain(first_reason: &str, case: Case<'_>) -> Option<String> {
     };
 
     if strict.tearing == Tearing::Bytes && passes(Rules { tearing: Tearing::Sectors, ..strict }) {
-        return Some(depends("a sector can be torn", r#".set("tearing=sectors")"#));
+        return Some(depends("a sector can be torn", &system.setting("tearing", "sectors")));
     }
     if !strict.guarantees.is_empty() {
         return None;
@@ -43,13 +42,13 @@ pub fn explain(first_reason: &str, case: Case<'_>) -> Option<String> {
         } else {
             format!(", where it violates `{reason}`")
         };
-        return Some(format!("The case also fails with the milder disk of {COMMON}{how}."));
+        return Some(format!("The case also fails with the milder disk of {common}{how}."));
     }
 
     let alone = Guarantee::ALL.chunks(1).find(|guarantees| passes(Rules { guarantees, ..strict }));
     let rule = alone
         .map_or("it gives none of the guarantees of ext4 beyond POSIX", |it| it[0].strict_rule());
-    Some(depends(rule, COMMON))
+    Some(depends(rule, &common))
 }
 
 /// The first draw is that of the case itself, and the second loses all that it may.

@@ -1,6 +1,6 @@
 //! The closures of a test. The kernel knows a protocol by its type alone, so they wait in the thread of the search.
 
-use std::cell::OnceCell;
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::net::SocketAddr;
@@ -13,7 +13,9 @@ use sim_core::id::{NodeId, NodeSet};
 use sim_core::machine::Evidence;
 use sim_core::time::{Duration, Time};
 
-use crate::Program;
+use crate::cluster::assertions::Assertions;
+use crate::cluster::history::History;
+use crate::cluster::{Cluster, Prepared};
 use crate::disk::{Disk, Rules};
 use crate::duties::Duty;
 use crate::evidence::Counts;
@@ -26,6 +28,7 @@ use crate::supervisor::Injected;
 use crate::tcp::Link;
 use crate::watchdog::Watchdog;
 use crate::work::Work;
+use crate::{Line, Program};
 
 /// What the closure of a node or a client returns.
 pub type TaskResult<T = ()> = Result<T, Box<dyn Error>>;
@@ -37,7 +40,7 @@ pub(crate) type Client = Box<dyn Fn(Op) -> Task>;
 /// What the kernel's wall clocks show at the start.
 pub(crate) const START: Time = Time::from_nanos(10_u64.pow(18));
 
-thread_local!(static CURRENT: OnceCell<Arc<System>> = const { OnceCell::new() });
+thread_local!(static CURRENT: RefCell<Option<Arc<System>>> = const { RefCell::new(None) });
 
 /// What a node runs at each start.
 pub enum Node {
@@ -87,6 +90,14 @@ pub struct System {
     /// Whether runs make the lines of a story.
     pub has_logs: AtomicBool,
     pub(crate) work: Work,
+
+    /// The file that it follows, unless it is a test in Rust.
+    pub(crate) cluster: Option<Arc<Cluster>>,
+    pub(crate) prepared: BTreeMap<NodeId, Arc<Prepared>>,
+    pub(crate) end_of_load: Duration,
+    /// Whether the kernel hears which answers are those of reads, and so end no outage of writes.
+    pub(crate) tells_of_reads: bool,
+
     seen: Mutex<Seen>,
     run: Mutex<Run>,
 }
@@ -126,6 +137,13 @@ pub(crate) struct Run {
     pub(crate) read_back: ReadBack,
     /// For the first duty of each checker, what that checker last found open.
     pub(crate) open_duties: BTreeMap<Duty, Option<String>>,
+
+    /// These are kept only for a file.
+    pub(crate) history: History,
+    pub(crate) assertions: Assertions,
+    pub(crate) printed: Vec<(Time, Line)>,
+    /// The bytes and the lines that its programs have written to their output.
+    pub(crate) output: [usize; 2],
 }
 
 /// What has happened in any run of a search.
@@ -195,7 +213,20 @@ impl System {
 
     /// Makes it the one of this thread.
     pub fn install(self: &Arc<Self>) {
-        CURRENT.with(|current| _ = current.set(Arc::clone(self)));
+        CURRENT.set(Some(Arc::clone(self)));
+    }
+
+    /// The same only during `code`.
+    pub(crate) fn enter<T>(self: &Arc<Self>, code: impl FnOnce() -> T) -> T {
+        struct Restore(Option<Arc<System>>);
+        impl Drop for Restore {
+            fn drop(&mut self) {
+                CURRENT.set(self.0.take());
+            }
+        }
+
+        let _restore = Restore(CURRENT.replace(Some(Arc::clone(self))));
+        code()
     }
 
     /// What its runs have seen so far.
@@ -213,6 +244,27 @@ impl System {
             Node::Program(program) => Some((index, program)),
             Node::Closure(_) => None,
         })
+    }
+
+    pub(crate) fn client_count(&self) -> usize {
+        self.cluster.as_ref().map_or(self.clients.len(), |it| it.client_programs().len())
+    }
+
+    /// What a node or a client executes, unless it runs a closure.
+    pub(crate) fn program_of(&self, host: NodeId) -> Option<&Program> {
+        match self.nodes.get(host.index()) {
+            Some(Node::Program(program)) => Some(program),
+            Some(Node::Closure(_)) => None,
+            None => self.cluster.as_ref()?.client_programs().get(host.index() - self.nodes.len()),
+        }
+    }
+
+    /// How the user writes a setting whose value is a word.
+    pub(crate) fn setting(&self, key: &str, word: &str) -> String {
+        match self.cluster {
+            Some(_) => format!("{key} = \"{word}\""),
+            None => format!(".set(\"{key}={word}\")"),
+        }
     }
 
     /// Whether a host is a node, and no client.
@@ -241,7 +293,7 @@ impl System {
 
     /// That of this thread.
     pub fn current() -> Arc<Self> {
-        CURRENT.with(|current| current.get().cloned()).expect(crate::machine::OUTSIDE)
+        CURRENT.with_borrow(Option::clone).expect(crate::machine::OUTSIDE)
     }
 
     /// The timescale, or its default.
@@ -293,7 +345,7 @@ impl System {
     /// What the nodes have done that may explain a failure, and that weakens a pass.
     pub fn warnings(&self) -> Vec<String> {
         let (seen, mut warnings) = (self.seen(), Vec::new());
-        if let Some(first) = &seen.first_exit {
+        if let Some(first) = seen.first_exit.as_ref().filter(|_| self.cluster.is_none()) {
             warnings.push(format!("{first}, after which only a fault starts it again"));
         }
         for first in seen.declined.values() {

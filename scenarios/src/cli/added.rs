@@ -10,6 +10,7 @@ pub(crate) enum Added {
     Go,
     Curve,
     Review,
+    Init,
 }
 
 /// The options of a sweep that a review has too.
@@ -21,7 +22,8 @@ const WORDS_OF_REVIEWS: &str = "A log or store, a system, or its configuration f
     chooses the failures, and for=60s is the length of the cut";
 
 impl Added {
-    pub(crate) const ALL: [Self; 4] = [Self::Maelstrom, Self::Go, Self::Curve, Self::Review];
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Maelstrom, Self::Go, Self::Curve, Self::Review, Self::Init];
 
     pub(crate) const fn name(self) -> &'static str {
         match self {
@@ -29,6 +31,7 @@ impl Added {
             Self::Go => "go",
             Self::Curve => crate::load::curve::CURVE,
             Self::Review => "review",
+            Self::Init => "init",
         }
     }
 
@@ -45,6 +48,14 @@ impl Added {
                 "Find the peak throughput of logs and stores, and draw latency against throughput",
             ),
             Self::Review => review(sweep),
+            Self::Init => Command::new(self.name())
+                .about("Write a small server, its client, and a file that tests them under faults")
+                .arg(
+                    Arg::new("folder")
+                        .value_name("DIR")
+                        .value_parser(clap::value_parser!(std::path::PathBuf))
+                        .help("Where to write them; default: here"),
+                ),
         }
     }
 }

@@ -144,6 +144,15 @@ pub(crate) struct TraceFlags {
     pub(crate) chart: Option<std::path::PathBuf>,
 }
 
+impl TraceFlags {
+    pub(crate) const fn wants_chart(&self) -> bool {
+        cfg_select! {
+            feature = "charts" => self.chart.is_some(),
+            _ => false,
+        }
+    }
+}
+
 #[derive(Args)]
 pub(crate) struct CheckFlags {
     /// Object that was to give the answers; by default it follows from the operations.

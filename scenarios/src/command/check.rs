@@ -2,6 +2,7 @@
 
 use serde_json::json;
 use sim_core::linearizability::CallOutcome;
+use sim_core::machine::Judged;
 use sim_core::transactions;
 
 use crate::base::diagnostic::{clean, clipped};
@@ -13,7 +14,7 @@ use crate::formats::history::choice::{Object, is_observed};
 use crate::formats::history::events::{Exchange, exchanges};
 use crate::formats::history::model::{Model, Verb};
 use crate::formats::history::value::Value;
-use crate::formats::history::{self, Found, Recorded, Wrong};
+use crate::formats::history::{self, Dialect, Found, Recorded, Wrong};
 use crate::formats::input::{self, Input};
 
 /// The width of the diagram.
@@ -55,13 +56,14 @@ pub(crate) fn check_as(
     }
     let are_transactions = args.isolation.is_some() || all.iter().any(Exchange::is_transaction);
     let (mut found, model) = if are_transactions {
-        (isolation(&all, args).map_err(wrong)?, None)
+        (isolation(&all, args.isolation.as_deref(), args.states).map_err(wrong)?, None)
     } else {
         let layout = named.and_then(Object::model).unwrap_or(Model::Register);
         let history = history::operations(&all, layout, args.dialect, &input).map_err(wrong)?;
         let object = object(&history, named, &shown)?;
+        let tell = |line: &str| terminal.note(line);
         let found =
-            object.map(|object| linearizability(&all, &history, (object, args.states), terminal));
+            object.map(|object| linearizability(&all, &history, (object, args.states), &tell));
         (found.unwrap_or_else(Finding::nothing), object.map(Object::name))
     };
     if found.code == 0 && !all.iter().any(|it| matches!(it.outcome, CallOutcome::Ok { .. })) {
@@ -86,6 +88,34 @@ pub(crate) fn check_as(
         diagram(&found.part, width).iter().try_for_each(|line| terminal.line(line))?;
     }
     Ok(found.code)
+}
+
+/// The same verdict for a history that a run of machines has made, in JSON. `model` may be a level of isolation.
+///
+/// # Panics
+/// If that is no history of this model.
+#[doc(hidden)]
+pub fn judge(text: &str, model: &str) -> Judged {
+    /// Each run of a search is judged, so none may take long.
+    const STATES: usize = 200_000;
+    const CHECKED: &str = "a run checks each answer before it records it";
+
+    let input = Input::new(text);
+    let all = if text.is_empty() { Vec::new() } else { exchanges(&input).expect(CHECKED) };
+    let found = match <Object as clap::ValueEnum>::from_str(model, false) {
+        Ok(object) => {
+            let layout = object.model().unwrap_or(Model::Register);
+            let history =
+                history::operations(&all, layout, Dialect::Jepsen, &input).expect(CHECKED);
+            linearizability(&all, &history, (object, STATES), &|_| {})
+        }
+        Err(_) => isolation(&all, Some(model), STATES).expect(CHECKED),
+    };
+    match found.code {
+        0 => Judged::Holds,
+        10 => Judged::Violated(found.answer, found.part.iter().map(|row| row.of.lines.0).collect()),
+        _ => Judged::Undecided,
+    }
 }
 
 /// What was found, with the operations that show it.
@@ -165,13 +195,13 @@ fn linearizability<'a>(
     all: &'a [Exchange],
     history: &[Recorded],
     (object, states): (Object, usize),
-    terminal: &Terminal,
+    tell: &dyn Fn(&str),
 ) -> Finding<'a> {
     let model = object.name();
     let count = format!("{} operation{}", all.len(), plural(all.len() as u64));
     let on_round = |keys: usize, budget: usize| {
         if budget >= SLOW_STATES {
-            terminal.note(&format!(
+            tell(&format!(
                 "  {keys} undecided key{}: searching up to {budget} states",
                 plural(keys as u64)
             ));
@@ -198,12 +228,16 @@ fn linearizability<'a>(
     }
 }
 
-fn isolation<'a>(all: &'a [Exchange], args: &CheckArgs) -> Result<Finding<'a>, Wrong> {
+fn isolation<'a>(
+    all: &'a [Exchange],
+    level: Option<&str>,
+    states: usize,
+) -> Result<Finding<'a>, Wrong> {
     let (history, keys) = history::transactions::read(all)?;
-    let name = args.isolation.as_deref().unwrap_or("strict-serializable");
+    let name = level.unwrap_or("strict-serializable");
     let level = serde_json::from_value(json!(name)).map_err(|error| (0, error.to_string()))?;
     let count = format!("{} transaction{}", all.len(), plural(all.len() as u64));
-    let anomaly = match transactions::check(&history, level, args.states) {
+    let anomaly = match transactions::check(&history, level, states) {
         Ok(true) => {
             return Ok(Finding::holds(format!(
                 "Valid: a database at the level {name} could have given all answers to {count}."

@@ -41,6 +41,7 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
     over.set.extend(SETTINGS.map(str::to_owned));
     over.set.push(format!("check={}", json!(asked)));
     let (scenario, point) = super::one(&args.scenario.scenario, &over, None, terminal)?;
+    super::machines::refuse("explore", std::slice::from_ref(&point), &scenario.reference)?;
     if let Some(out) = &args.out {
         crate::base::overwrite::check(out)?;
     }

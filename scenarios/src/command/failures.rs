@@ -223,6 +223,18 @@ impl FailureStore<'_> {
 
 /// Writes a file for each node with its standard error, if the nodes are programs.
 fn keep_logs(point: &Point, seed: u64, dir: &Path, terminal: &Terminal) {
+    if let Some(programs) = point.simulation.programs().filter(|_| point.simulation.is_repeatable())
+    {
+        return match programs.export(seed, dir) {
+            Ok(()) => terminal.note(&format!(
+                "logs     {}, with each disk and the history",
+                quoted(&dir.to_string_lossy())
+            )),
+            Err(error) => {
+                terminal.warn(&format!("cannot store the logs and disks of the machines: {error}"))
+            }
+        };
+    }
     let logs = crate::load::program::logs(point.simulation.as_ref(), seed);
     let written = logs.iter().try_for_each(|(node, log)| {
         fs::create_dir_all(dir).map_err(Error::io("create", dir))?;

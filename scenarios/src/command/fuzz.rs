@@ -109,6 +109,7 @@ fn open(names: &[String], overrides: &Overrides, terminal: &Terminal) -> Result<
     let scenario = scenario
         .filter(|it| !it.points.is_empty())
         .ok_or_else(|| Error::Internal("a scenario without points".into()))?;
+    super::machines::refuse("fuzz", &scenario.points, &scenario.reference)?;
     super::announce(&scenario, terminal);
 
     // The seeds of recorded answers are their questions. An expected property is first tried with the seeds of its test.

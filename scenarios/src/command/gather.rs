@@ -157,6 +157,7 @@ pub fn gather(
     let result = all((&work, &status), recipe.until.as_ref(), &mut kept, &mut taking);
     taking.progress.finish();
     let (made, seeds, adaptive) = result?;
+    super::machines::record(&plan.points, folder, shard)?;
     let runs = seeds.len() * plan.points.len() as u64;
     taking.skip_to(shard.runs(runs));
     let Sink {

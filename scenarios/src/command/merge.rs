@@ -2,6 +2,7 @@
 //!
 //! It is a sweep that makes no runs but takes all of them from the folders of others.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
@@ -42,6 +43,7 @@ pub fn merge(args: &MergeArgs, format: Format, terminal: &mut Terminal) -> Resul
     let others = folders.iter().zip(ids).filter(elsewhere);
     let others = others.map(|(dir, id)| (results::parts_of(dir), id)).collect();
     terminal.note(&title(&plan));
+    super::machines::differences(&folders).iter().for_each(|line| terminal.warn(line));
     let jobs = super::threads::jobs(None, terminal);
     let job = SweepJob { plan: &plan, recipe: &recipe, folder: &folder, shard: None, jobs, others };
     let explained = |error: Error| of_versions(error, &recipe.engines);
@@ -171,7 +173,12 @@ fn common(folders: &[PathBuf]) -> Result<(PlanFile, Vec<String>), Error> {
     for (recipe, dir) in recipes.iter().zip(folders) {
         let first = &recipes[0];
         let differs = if !is_one_sweep((first, &folders[0]), (recipe, dir))? {
-            format!("the ids {} and {}", first.id, recipe.id)
+            let ids = format!("the ids {} and {}", first.id, recipe.id);
+            let changed = super::machines::changed_files(
+                &files_of(first, &folders[0]),
+                &files_of(recipe, dir),
+            );
+            changed.map_or(ids.clone(), |names| format!("{ids}, and other versions of {names}"))
         } else if first.seeds.series() != recipe.seeds.series() {
             format!("the seeds {} and {}", first.seeds, recipe.seeds)
         } else {
@@ -193,6 +200,15 @@ fn common(folders: &[PathBuf]) -> Result<(PlanFile, Vec<String>), Error> {
     let mut most = most.ok_or_else(|| Error::Internal("no folder to merge".into()))?;
     most.add_engines(engines);
     Ok((most, ids))
+}
+
+/// The digests of the files that the commands of a sweep name.
+fn files_of(recipe: &PlanFile, dir: &Path) -> BTreeMap<String, String> {
+    let first =
+        recipe.plan_in(dir, None).ok().and_then(|plan| Some(plan.points.first()?.resolved()));
+    first
+        .and_then(|mut it| serde_json::from_value(it["protocol"]["files"].take()).ok())
+        .unwrap_or_default()
 }
 
 /// Whether two folders hold runs of one experiment. Builds may call it by different ids; then this

@@ -2,6 +2,8 @@
 
 pub(crate) mod threads;
 mod honoured;
+mod machines;
+pub(crate) mod init;
 mod curve;
 mod save;
 mod shown;
@@ -87,6 +89,7 @@ fn one(
         return Err(internal());
     }
     let point = scenario.points.swap_remove(0);
+    machines::admit([&point])?;
     Ok((scenario, point))
 }
 

@@ -125,6 +125,7 @@ fn again(
 fn of_row(folder: &Path, number: u64) -> Result<Rerun, Error> {
     let Recorded { scenario, point, seed, verdict, trace_hash, is_ours, .. } =
         rerun::find(folder, number)?;
+    super::machines::admit([&point])?;
     let run = TracedRun::of(&point, seed)?;
     let outcome = &run.outcome;
     let got = format!("{:016x}", outcome.fingerprint);
@@ -164,6 +165,7 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
             .warn(&format!("{path}: ignored the key `{key}` of {engine}, unknown in this build"));
     }
     point.derived.notes.iter().for_each(|note| terminal.note(note));
+    super::machines::admit([&point])?;
     let run = TracedRun::of(&point, file.head.seed)?;
     let again =
         Shown { scenario: &scenario, point: &point, run: &run }.file(file.head.text.clone())?;

@@ -14,6 +14,7 @@ pub fn schema(terminal: &mut Terminal) -> Result<u8, Error> {
         &[
             registry::entries(),
             crate::load::program::entry(&sim_core::settings::Settings::empty()).copied().as_slice(),
+            crate::load::machines::entry().copied().as_slice(),
         ]
         .concat(),
     ))?;

@@ -103,6 +103,7 @@ fn wanted(args: &ShrinkArgs, terminal: &Terminal) -> Result<Wanted, Error> {
     match run {
         Some(run) => {
             let Recorded { scenario, point, place, seed, .. } = rerun::find(&source, run)?;
+            super::machines::admit([&point])?;
             super::changed::warn(&source, run, (&scenario, &point, seed), terminal)?;
             Ok(Wanted { scenario, point, place, seed })
         }

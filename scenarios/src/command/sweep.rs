@@ -30,6 +30,7 @@ use super::{curve, honoured};
 pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let jobs = jobs(args.threads.jobs, terminal);
     let (mut plan, mut recipe, resumed) = pool(jobs)?.install(|| plan(args, terminal))?;
+    super::machines::admit(&plan.points)?;
     if args.dry_run {
         if format != Format::Json {
             terminal.line(&title(&plan))?;

@@ -3,7 +3,7 @@
 use std::fs;
 use std::io::Write as _;
 use std::path::Path;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::json;
 
@@ -27,6 +27,7 @@ use crate::runs::plan_file::PlanFile;
 use crate::runs::results::{self, ENGINE, Folder, Lock};
 use crate::study::Study;
 use crate::study::run::Runner;
+use crate::testing::machines::{self, Searched};
 
 use super::gather::SweepJob;
 use super::manifest::{Ending, Manifest};
@@ -46,7 +47,7 @@ const SLOW_S: f64 = 2.0;
 pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let overrides = args.laid.overrides();
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let (planned, sources) = plan_all(args, jobs, terminal).inspect_err(|error| {
+    let report = |error: &Error, terminal: &Terminal| {
         // A report of an earlier test would otherwise stay, and show a pass.
         let own = if args.junit.is_some() { errors_by_file(args, error) } else { Vec::new() };
         let mut errors: Vec<(String, &Error)> =
@@ -55,14 +56,23 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             errors.push((args.paths.join(" "), error));
         }
         report_error(args, &errors, terminal);
-    })?;
+    };
+    let (mut planned, sources) =
+        plan_all(args, jobs, terminal).inspect_err(|it| report(it, terminal))?;
     if let Some(path) = &args.junit {
         crate::base::overwrite::check(path)?;
     }
+    let interrupted = super::threads::interruption();
+    let searched = search_all(&planned, args, (jobs, &interrupted), format, terminal);
+    let searched = searched.inspect_err(|error| report(error, terminal))?;
+
+    // A sweep of a file that was searched is only for its limits.
+    planned.retain(|(plan, _)| {
+        !machines::is_searched(plan) || plan.points[0].document().get("expect").is_some()
+    });
     let (studies, details): (Vec<Study>, Vec<Details>) =
         planned.into_iter().map(|(plan, details)| (Study::new(plan), details)).unzip();
     let plans: Vec<&Plan> = studies.iter().map(|study| &study.plan).collect();
-    let interrupted = super::threads::interruption();
     let (mut suites, mut wordings) = (Vec::new(), Vec::new());
     let mut single = None;
     for (study, details) in studies.iter().zip(details) {
@@ -98,9 +108,15 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
             break;
         }
     }
+    // Those have no wording, so they come last.
+    let swept = suites.len();
+    let (warnings, all): (Vec<_>, _) =
+        (searched.iter().map(|it| it.warnings.clone()).collect(), plans.len() + searched.len());
+    suites.extend(searched.into_iter().map(|it| it.suite));
+
     let mut code = worst(suites.iter().map(|suite| suite.code));
-    if suites.len() < plans.len() {
-        let (ran, all) = (suites.len(), plans.len());
+    if swept < plans.len() {
+        let ran = suites.len();
         terminal.warn(&format!("interrupted: {ran} of {all} scenarios were started"));
         code = worst([code, Status::Interrupted.code()]);
     }
@@ -113,25 +129,29 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     let failed = count(|answer| matches!(answer, Answer::Broken(_)));
     let inconclusive = count(|answer| answer == Answer::Open);
     if format == Format::Json {
-        let scenario = |(suite, wording): (&Suite, &Wording)| {
+        let scenario = |(place, suite): (usize, &Suite)| {
             let mut scenario = suite.json();
-            wording.add_to(suite, &mut scenario);
+            match wordings.get(place) {
+                Some(wording) => wording.add_to(suite, &mut scenario),
+                None => scenario["warnings"] = json!(warnings[place - swept]),
+            }
             scenario
         };
         terminal.document(&json!({
             "schema": "synod.test/1",
             "engine": ENGINE,
-            "answer": suite::answer(&suites, &wordings, plans.len()),
+            "answer": suite::answer(&suites, &wordings, all),
             "passed": passed,
             "failed": failed,
             "inconclusive": inconclusive,
             "status": status.word(),
             "exit_code": code,
-            "scenarios": suites.iter().zip(&wordings).map(scenario).collect::<Vec<_>>(),
+            "scenarios": suites.iter().enumerate().map(scenario).collect::<Vec<_>>(),
         }))?;
-    } else {
+    } else if swept > 0 {
         let is_verbose = terminal.is_verbose() && !terminal.wants_markdown();
-        let mut screen = screen::suite::screen(&suites, &wordings, plans.len(), is_verbose, single);
+        let mut screen =
+            screen::suite::screen(&suites[..swept], &wordings, plans.len(), is_verbose, single);
         if plans.len() == 1 && !is_verbose || terminal.wants_markdown() {
             screen.assume(plans.iter().flat_map(|plan| &plan.points));
         }
@@ -142,11 +162,11 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         crate::base::text_file::write(path, junit::report(&suites, &wordings, !args.xunit)?)?;
         terminal.wrote("junit", path)
     });
-    if format != Format::Json {
+    if format != Format::Json && swept > 0 {
         args.out
             .iter()
             .try_for_each(|out| terminal.exact(&format!("results  {}", out.display())))?;
-        next((&suites, &wordings), &plans, &overrides, terminal)?;
+        next((&suites[..swept], &wordings), &plans, &overrides, terminal)?;
         if terminal.is_verbose() {
             terminal.line(&format!(
                 "{passed} passed, {failed} failed, {inconclusive} inconclusive  (exit {code})"
@@ -158,6 +178,40 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         tell_github(&suites, &wordings, &plans, terminal)?;
     }
     Ok(code)
+}
+
+/// Searches each file of machines, and tells what it finds.
+fn search_all(
+    planned: &[(Plan, Details)],
+    args: &TestArgs,
+    (jobs, interrupted): (usize, &AtomicBool),
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<Vec<Searched>, Error> {
+    let options = machines::Options {
+        seeds: args.seeds.as_ref(),
+        is_quick: args.quick,
+        is_quiet: terminal.is_quiet(),
+        out: args.out.as_deref().unwrap_or(Path::new("results")),
+        interrupted,
+    };
+    let mut all = Vec::new();
+    for (plan, details) in planned.iter().filter(|(plan, _)| machines::is_searched(plan)) {
+        // A plan has taken the points of its scenario.
+        let recorded = [plan.scenarios[0].recorded()];
+        let scenario = &scenario::restore(&recorded, &details.overrides, false)?[0];
+        let searched = pool(jobs)?.install(|| machines::search(scenario, &options))?;
+        match format {
+            Format::Human => terminal.exact(&searched.text)?,
+            Format::Markdown => {
+                terminal.out(&format!("    {}\n\n", searched.text.replace('\n', "\n    ")))?
+            }
+            Format::Json => {}
+        }
+        searched.warnings.iter().for_each(|warning| terminal.warn(&format!("warning: {warning}")));
+        all.push(searched);
+    }
+    Ok(all)
 }
 
 /// Says what the runs of all scenarios would cost.
@@ -201,6 +255,7 @@ fn load_all(args: &TestArgs, terminal: &Terminal) -> Result<(Vec<Plan>, Sources)
         scenario.notes.iter().for_each(|note| terminal.note(note));
         honoured::TEST.note_others(&scenario, terminal);
         super::warn_of_memory(&scenario, terminal);
+        super::machines::admit(&scenario.points)?;
         let seeds = args.seeds.clone().or_else(|| args.quick.then(|| scenario.seeds.tenth()));
         plans.push(Plan::new(vec![scenario], seeds)?);
     }
@@ -347,14 +402,15 @@ pub(super) fn references(paths: &[String], filters: &[String]) -> Result<Vec<Str
 }
 
 /// The scenario files of a folder and all below it, in order. What begins with `_` or `.` is for
-/// others to extend, and a `Cargo.toml` is no scenario.
+/// others to extend, a `Cargo.toml` is no scenario, and a test replays its own kept cases.
 fn gather(folder: &Path, found: &mut Vec<String>) -> Result<(), Error> {
     let read = || fs::read_dir(folder)?.collect::<Result<Vec<_>, _>>();
     let mut entries = read().map_err(Error::io("read", folder))?;
     entries.sort_by_key(fs::DirEntry::file_name);
     for entry in entries {
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
-        if name.starts_with(['_', '.']) || name == "Cargo.toml" {
+        let has_kept_cases = path.extension().is_some_and(|ending| ending == machines::KEPT);
+        if name.starts_with(['_', '.']) || name == "Cargo.toml" || has_kept_cases {
             continue;
         }
         // A link to a folder is not followed: it may lead back.

@@ -14,6 +14,7 @@ use crate::load::scenario::{Scenario, selection};
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results;
 use crate::runs::run_file::{RunFile, text_of};
+use crate::testing::{machines, story};
 
 use super::honoured;
 use super::shown::{Shown, with_nodes, write};
@@ -27,7 +28,6 @@ pub fn trace(args: &TraceArgs, format: Format, terminal: &mut Terminal) -> Resul
     trace_with(args, &TraceFlags::default(), &[], format, terminal)
 }
 
-#[cfg_attr(not(feature = "charts"), expect(unused_variables, reason = "the only flag is a chart"))]
 pub(crate) fn trace_with(
     args: &TraceArgs,
     flags: &TraceFlags,
@@ -47,6 +47,17 @@ pub(crate) fn trace_with(
         return record(&scenario, &point, seed, file.as_deref(), terminal);
     }
     let view = with_nodes(&args.view, nodes, &point)?;
+    let wants_story =
+        format == Format::Human && !(args.all || view.is_wanted() || terminal.is_verbose());
+    if wants_story
+        && point.simulation.programs().is_some()
+        && args.save.is_none()
+        && !flags.wants_chart()
+    {
+        let (outcome, trace) = uncaught(seed, || point.simulation.trace(seed))?;
+        let (nodes, style) = (point.simulation.setup().nodes, machines::style(&point, "--all"));
+        return terminal.exact(&story::of_run(&outcome, &trace.steps, nodes, &style)).map(|()| 0);
+    }
     let run = TracedRun::of(&point, seed)?;
     #[cfg(feature = "charts")]
     if let Some(file) = &flags.chart {
@@ -61,7 +72,7 @@ pub(crate) fn trace_with(
     if let Some(path) = &args.save {
         return save(&shown.file(text_of(&scenario, &point, seed)?)?, path, terminal);
     }
-    if format == Format::Human && !(args.all || view.is_wanted() || terminal.is_verbose()) {
+    if wants_story {
         let mut run = run;
         run.outcome = judged(run.outcome, &expected_at(&scenario.expectations, place));
         let explained = run.excerpt(&point)?;
@@ -118,6 +129,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
     let only: Vec<String> = only.into_iter().flatten().flatten().collect();
     let run = args.number.map_or_else(|| rerun::most_telling(&folder, *seed, &only), Ok)?;
     let Recorded { scenario, point, place, seed, .. } = rerun::find(&folder, run)?;
+    super::machines::admit([&point])?;
     let label = crate::load::label::label(&point);
     terminal.note(
         format!(

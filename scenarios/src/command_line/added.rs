@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::ops::ControlFlow;
+use std::path::PathBuf;
 
 use clap::{ArgMatches, FromArgMatches};
 
@@ -62,6 +63,12 @@ pub(super) fn translate(
             let plain = positionals(&words, place + 1, own);
             review = Some(Request::take_from(&mut words, &plain)?);
             words[place] = "sweep".into();
+        }
+        Some(Added::Init) => {
+            let matches = parse(&words);
+            let (_, own) = matches.subcommand().expect("the line names a command");
+            let folder = own.get_one::<PathBuf>("folder").cloned().unwrap_or_default();
+            return crate::command::init::init(&folder).map(ControlFlow::Break);
         }
         Some(Added::Curve) | None => {}
     }

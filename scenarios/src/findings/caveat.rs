@@ -84,6 +84,10 @@ pub(crate) enum Caveat {
         violated: u64,
         runs: u64,
     },
+    /// The nodes are real programs, whose instructions take no virtual time.
+    InstantComputing,
+    /// Only a search judges what must happen in some run.
+    SometimesUnjudged,
     /// A load has too few requests to tell whether it is sustained.
     LoadTooShort,
     /// A run draws so many delays from a measured table, of which about one exceeds `met`.
@@ -212,7 +216,10 @@ pub(crate) fn of_models(points: &[Point]) -> Vec<Caveat> {
     all.retain(|caveat| {
         matches!(
             caveat,
-            Caveat::EarlierRules | Caveat::ConstantTimeout { .. } | Caveat::StopIsKill { .. }
+            Caveat::EarlierRules
+                | Caveat::InstantComputing
+                | Caveat::ConstantTimeout { .. }
+                | Caveat::StopIsKill { .. }
         )
     });
     all.extend(of_presets(points, &[]));
@@ -259,6 +266,12 @@ pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Ve
             point.simulation.setup().faults.iter().any(|spec| spec.fault.exit() == Exit::Stop);
         if stops && !point.simulation.hands_over() {
             push_new(&mut all, Caveat::StopIsKill { protocol: point.entry.name });
+        }
+        if point.simulation.programs().is_some() {
+            push_new(&mut all, Caveat::InstantComputing);
+            if serde_json::json!(point.simulation.config())["sometimes"].is_array() {
+                push_new(&mut all, Caveat::SometimesUnjudged);
+            }
         }
         if let Some(bug) = point.simulation.setup().mutant.clone() {
             push_new(&mut all, Caveat::PlantedBug { scenario: clean(&point.scenario), bug });

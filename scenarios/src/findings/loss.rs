@@ -32,6 +32,10 @@ impl Loss {
             let sample = aggregate.samples.get(metric).into_iter().flatten();
             sample.map(|seen| seen.value).fold(0.0, f64::max)
         });
+        // Nothing is known of real programs but what their runs have shown.
+        if point.simulation.programs().is_some() {
+            return if writes > 0.0 { Self::Span { millis, writes } } else { Self::None };
+        }
         let copies = Copies::of(point);
         let lag = copies.lag.as_millis_f64().max(f64::MIN_POSITIVE);
 

@@ -8,19 +8,21 @@ use crate::base::values::{plain, text};
 use crate::load::catalog;
 use crate::load::grid::Axis;
 use crate::load::identity::RESOLVED_FROM_PATH;
-use crate::load::{curve, flags};
+use crate::load::{curve, flags, machines};
 
 /// The sections that describe the simulated system.
 const SECTIONS: [&str; 6] = ["protocol", "workload", "network", "disk", "cost", "clock"];
 
 /// Settings that an answer has in other words, or that only say where something is.
-const SAID: [&str; 11] = [
+const SAID: [&str; 13] = [
     RESOLVED_FROM_PATH,
     "protocol.kind",
     "protocol.label",
     "protocol.nodes",
     "protocol.mutant",
     "protocol.command",
+    "protocol.machine",
+    "protocol.search",
     "protocol.files",
     "protocol.folder",
     "network.loss",
@@ -72,6 +74,7 @@ pub(crate) fn settings(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec
             || path == curve::RATE && curve::is_asked(root);
         if catalog::is_built_in(&source.name)
             || is_varied
+            || path == "protocol.client" && machines::is_listed_in(root)
             || SAID.iter().any(|it| path.starts_with(it))
         {
             continue;

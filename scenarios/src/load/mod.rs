@@ -1,5 +1,6 @@
 //! From a name, a file or a command line to the points of a scenario.
 
+pub(crate) mod machines;
 pub(crate) mod program;
 pub(crate) mod moved;
 pub(crate) mod system_file;

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 
 use toml_edit::{DocumentMut, Item, Table};
 
-use crate::load::program::{PROGRAM, seen_from};
+use crate::load::program::{has_folder, seen_from};
 
 /// What `--program-folder` names.
 static NAMED: OnceLock<PathBuf> = OnceLock::new();
@@ -28,7 +28,7 @@ fn changed(text: &str, change: impl FnOnce(&mut Table, &str) -> Option<()>) -> S
             true => root.as_table_mut(),
             false => root.get_mut("protocol")?.as_table_mut()?,
         };
-        let is_program = is_place || keys.get("kind").and_then(Item::as_str) == Some(PROGRAM);
+        let is_program = is_place || has_folder(keys.get("kind").and_then(Item::as_str));
         let folder = keys.get("folder").filter(|_| is_program)?.as_str()?.to_owned();
         change(keys, &folder)?;
         Some(root.to_string())

@@ -294,7 +294,10 @@ impl Point {
         if file != ServerFile::default() {
             resolved[ServerFile::KEY] = json!(file);
         }
-        if let agents @ [_, ..] = self.derived.names.agents(self.entry) {
+        // Machines have their names from their own tables.
+        if let agents @ [_, ..] = self.derived.names.agents(self.entry)
+            && self.simulation.programs().is_none()
+        {
             resolved["team"] = json!(agents);
         }
         resolved
@@ -310,7 +313,7 @@ impl Point {
 
 /// The entry of `kind` in the registry.
 pub fn entry(kind: &str) -> Option<&'static Entry> {
-    registry::entries().iter().find(|entry| entry.name == kind)
+    registry::entries().iter().chain(super::machines::entry()).find(|entry| entry.name == kind)
 }
 
 /// Reads the document of one point.

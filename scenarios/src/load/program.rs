@@ -7,12 +7,19 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 
+use super::machines::{self, MACHINES};
 use crate::base::diagnostic::Diagnostic;
+use crate::base::document::text_of;
 use crate::base::error::Error;
 use crate::base::registry;
 
 /// The `kind` of a protocol that is a program.
 pub(crate) const PROGRAM: &str = "program";
+
+/// Whether a protocol of this kind executes commands, and so has the keys `folder` and `files`.
+pub(crate) fn has_folder(kind: Option<&str>) -> bool {
+    matches!(kind, Some(PROGRAM | MACHINES))
+}
 
 /// The entry of a program with these settings; `None` if this build starts no programs.
 pub(crate) fn entry(_protocol: &Settings) -> Option<&'static Entry> {
@@ -40,11 +47,11 @@ pub(crate) const PLACE: &str = "program:";
 
 /// The reference to the place of a program, if this protocol is one.
 pub(crate) fn reference(protocol: &Settings) -> Option<String> {
-    protocol.get("kind").filter(|kind| kind.value == Value::Text(PROGRAM.to_owned()))?;
+    protocol.get("kind").filter(|kind| has_folder(text_of(kind)))?;
     let none = Settings { value: Value::Text(".".to_owned()), origin: Origin(0) };
     let folder: String = protocol.get("folder").unwrap_or(&none).read().ok()?;
-    let command: Vec<String> =
-        protocol.get("command").and_then(|it| it.read().ok()).unwrap_or_default();
+    let command = protocol.get("command").and_then(|it| it.read::<Vec<String>>().ok());
+    let command = command.unwrap_or_else(|| machines::words_of(protocol));
     // A stored run has its whole path already.
     Path::new(&folder).is_relative().then(|| format!("{PLACE}{}", json!([folder, command])))
 }
@@ -91,7 +98,7 @@ pub(crate) fn kept_in(file: &Path, text: &str) -> String {
     let moved = || {
         let mut root: toml_edit::DocumentMut = text.parse().ok()?;
         let protocol = root.get_mut("protocol")?.as_table_mut()?;
-        protocol.get("kind").filter(|kind| kind.as_str() == Some(PROGRAM))?;
+        protocol.get("kind").filter(|kind| has_folder(kind.as_str()))?;
         let folder = seen_from(file, protocol.remove("folder")?.as_str()?);
         protocol.extend((!folder.is_empty()).then(|| ("folder", toml_edit::value(folder))));
         Some(root.to_string())
@@ -123,6 +130,11 @@ pub fn protocol_of(root: &Settings) -> Result<&'static Entry, Diagnostic> {
         return Err(Diagnostic::new("E0110", "wrong value for `protocol.kind`", kind.origin)
             .label("the name of a protocol, in quotes"));
     };
+    if word == MACHINES && !names.contains(&MACHINES) {
+        let error = || Diagnostic::new("E0108", "this program cannot run machines", kind.origin);
+        return machines::entry()
+            .ok_or_else(|| error().label("they need `synod`, built with the feature `machines`"));
+    }
     let program = || if word == PROGRAM { entry(table) } else { None };
     registry::entries().iter().find(|entry| entry.name == word).or_else(program).ok_or_else(|| {
         let title = format!("unknown protocol `{}`", crate::base::diagnostic::clean(word));

@@ -20,6 +20,7 @@ use crate::base::setting_names::{NAMES, SHORT, SHORT_IN_FILES};
 use crate::load::defaults::NEWEST;
 use crate::load::expect;
 use crate::load::flags;
+use crate::load::machines;
 use crate::load::need::{NEEDS, PACE_NEEDS};
 use crate::systems::server_file::ServerFile;
 
@@ -39,6 +40,11 @@ pub fn of_scenarios(entries: &[Entry]) -> Json {
     allow_files(&mut definitions);
     name_keys(&mut definitions);
     allow_short_form(&mut properties, &mut definitions, entries);
+    if let Some(protocol) = definitions.get(&format!("protocol {}", machines::MACHINES)) {
+        for key in machines::KEYS {
+            properties[key] = protocol["properties"][key].clone();
+        }
+    }
     let workloads = entries.iter().map(|entry| {
         when(
             &json!({ "protocol": of_kind(entry) }),

@@ -60,6 +60,10 @@ impl fmt::Display for Caveat {
                  write election_timeout={timeout}..{}.",
                 timeout.max * 2
             ),
+            Self::InstantComputing => {
+                write!(f, "Computing takes no time, so boots and recoveries are too short.")
+            }
+            Self::SometimesUnjudged => write!(f, "Only the search of `test` judges `sometimes`."),
             Self::StopIsKill { protocol } => {
                 write!(f, "{protocol} hands nothing over, so stop acts as kill.")
             }

@@ -70,6 +70,10 @@ fn refusal(point: &Point, reason: &str, next: &str) -> Error {
 /// Why a point cannot have a curve, if its settings alone tell.
 pub(crate) fn obstacle(point: &Point) -> Option<Error> {
     let workload = point.simulation.workload();
+    if point.simulation.programs().is_some() {
+        let reason = "computing takes no time for real programs, so they have no peak throughput";
+        return Some(refusal(point, reason, "the same command as `synod sweep`, with a fault"));
+    }
     if !point.entry.metrics.contains(&steady::THROUGHPUT.metric) {
         return Some(refusal(point, "it is neither a log nor a store", "synod curve raft pbft"));
     }

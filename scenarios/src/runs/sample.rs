@@ -139,6 +139,11 @@ impl<'a> Sample<'a> {
         if verdict == Some(Verdict::Nondeterministic) {
             return Ok(());
         }
+        // A command that only opens stored results executes no program.
+        let simulation = &self.plan.points[self.plan.locate(run).0].simulation;
+        if simulation.programs().is_some() && !simulation.is_repeatable() {
+            return Ok(());
+        }
         let failed = !matches!(verdict, Some(Verdict::Pass | Verdict::Inconclusive));
         let (points, point) = (self.plan.points.len(), self.plan.locate(run).0);
         // Few points are each in several groups, by their seeds.

@@ -18,6 +18,7 @@ pub(crate) use self::case::Case;
 #[cfg(feature = "command-line")]
 pub(crate) use self::give::UNWEIGHTED;
 pub(crate) use self::give::options_for;
+pub(crate) use self::nodes::name_machines;
 use crate::base::diagnostic::Diagnostic;
 
 pub(crate) const TEAM: &str = "team";

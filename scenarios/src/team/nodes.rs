@@ -153,3 +153,25 @@ pub(super) fn refuse_strangers(case: &mut Case<'_>, names: &Names) {
         }
     }
 }
+
+/// Replaces the names of machines by their nodes. The error for a target that is none of them lists them.
+pub(crate) fn name_machines(root: &mut Settings, names: &Names, errors: &mut Vec<Diagnostic>) {
+    replace_names(root, names);
+
+    let known: Vec<&str> = names.all().iter().map(String::as_str).collect();
+    let regions =
+        root.at("network.regions").map(crate::base::values::plain).unwrap_or_default().to_string();
+    for fault in root.get("fault").map(items).unwrap_or_default() {
+        let Some(target) = fault.get("target") else { continue };
+        for one in items(target).iter().chain([target]) {
+            let is_stranger = |name: &&str| names::flaw(name).is_none() && !regions.contains(*name);
+            if let Some(name) = text_of(one).filter(is_stranger) {
+                let title =
+                    format!("no machine is called `{}`{}", clean(name), did_you_mean(name, &known));
+                let label =
+                    format!("one of {}, a list of them, `random` or `all`", known.join(", "));
+                errors.push(Diagnostic::new("E0302", title, one.origin).label(label));
+            }
+        }
+    }
+}

@@ -133,13 +133,27 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
     lines.join("\n")
 }
 
+/// The story of one run, without what a search adds.
+#[cfg(feature = "command-line")]
+pub(crate) fn of_run(outcome: &Outcome, steps: &[Step], nodes: u32, style: &Style<'_>) -> String {
+    let headline = match outcome.verdict {
+        Verdict::Pass => "This run has no violation.".to_owned(),
+        Verdict::Inconclusive => {
+            format!("This run has no violation, but is undecided ({}).", outcome.reason)
+        }
+        _ => headline(outcome, style),
+    };
+    let told = Vec::from_iter(steps.iter().filter(|step| step.at <= end_of(outcome)));
+    format!("{headline}\n\n{}", events(&told, nodes, style).join("\n"))
+}
+
 /// When the story of a run ends.
 fn end_of(outcome: &Outcome) -> Time {
     outcome.first_violation().or(outcome.breaches.first()).map_or(outcome.ended, |it| it.at)
 }
 
 fn headline(outcome: &Outcome, style: &Style<'_>) -> String {
-    match outcome.first_violation() {
+    match outcome.first_violation().or(outcome.breaches.first()) {
         // An error, a refused call or a deadlock fails the same check as a panic, whose name would mislead.
         Some(it)
             if it.property == "no panic" && it.witness.split(' ').nth(1) != Some("panicked") =>

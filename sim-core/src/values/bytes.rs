@@ -60,7 +60,8 @@ fn read<'de, D: Deserializer<'de>>(
     }
 }
 
-pub(crate) fn size<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u64>, D::Error> {
+/// Reads an optional size.
+pub fn size<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u64>, D::Error> {
     read(from, SIZES, "a size in whole bytes, such as 512B, 4kB or 1MiB")
 }
 
@@ -68,7 +69,8 @@ pub(crate) fn bandwidth<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u64
     read(from, BANDWIDTHS, "a bandwidth in whole bytes a second, such as 1Gbit, 100Mbps or 50MB/s")
 }
 
-pub(crate) fn schema(_: &mut SchemaGenerator) -> Schema {
+/// That of a size or a bandwidth.
+pub fn schema(_: &mut SchemaGenerator) -> Schema {
     json_schema!({ "anyOf": [
         { "type": "integer", "minimum": 0 },
         { "type": "string", "pattern": r"^[0-9]+(\.[0-9]+)? *(([kKMGT]|[KMG]i)?(B|B/s|b/s|bit|bit/s|bps)|[mgt]bit(/s)?|[kKMGT]|[KMG]i)$" },

@@ -3,7 +3,7 @@
 pub mod digest;
 pub mod schema;
 pub mod notation;
-pub(crate) mod bytes;
+pub mod bytes;
 pub mod time;
 pub mod id;
 pub mod settings;

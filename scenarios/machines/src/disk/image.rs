@@ -146,6 +146,10 @@ impl Image {
         self.links.get(&inode).copied().unwrap_or(0)
     }
 
+    pub(crate) fn all_names(&self) -> impl Iterator<Item = (&Path, Inode)> {
+        self.names.iter().map(|(name, inode)| (name.as_path(), *inode))
+    }
+
     /// The first of the names of a file.
     pub(crate) fn path_of(&self, inode: Inode) -> Option<&PathBuf> {
         self.names.iter().find(|it| *it.1 == inode).map(|(path, _)| path)

@@ -7,6 +7,9 @@ use super::panic_lines::{self, Sign};
 /// A longer line is cut into several.
 const LONGEST_LINE: usize = 1 << 16;
 
+/// The stream to which assertions are written. Its lines are no output.
+pub(super) const REPORTS: usize = 2;
+
 /// How much of the output a failure quotes. After an error of Node.js come its stack and its fields.
 const QUOTED_LINES: usize = 12;
 const QUOTED_LINES_OF_EXCEPTION: usize = 24;
@@ -23,7 +26,9 @@ struct Stream {
 
 #[derive(Default)]
 pub(super) struct Console {
-    streams: [Stream; 2],
+    streams: [Stream; 3],
+    /// Whether a line of JSON is never cut. Another limit then bounds all output.
+    keeps_json: bool,
     last: VecDeque<String>,
     /// The latest panic, and its first lines. A dump of all stacks may follow them.
     panic: Option<(Sign, Vec<String>)>,
@@ -32,12 +37,18 @@ pub(super) struct Console {
 }
 
 impl Console {
+    pub(super) fn new(keeps_json: bool) -> Self {
+        Self { keeps_json, ..Self::default() }
+    }
+
     /// Returns the lines that are now complete.
     pub(super) fn write(&mut self, stream: usize, bytes: &[u8]) -> Vec<String> {
         let mut lines = Vec::new();
         self.streams[stream].begins_write |= self.streams[stream].unfinished.is_empty();
         for &byte in bytes {
-            if byte == b'\n' || self.streams[stream].unfinished.len() == LONGEST_LINE {
+            let line = &self.streams[stream].unfinished;
+            let is_cut = line.len() == LONGEST_LINE && !(self.keeps_json && line[0] == b'{');
+            if byte == b'\n' || is_cut {
                 lines.extend(self.end_line(stream));
             }
             if byte != b'\n' {
@@ -52,6 +63,9 @@ impl Console {
         let line = plain(&String::from_utf8_lossy(&ended.unfinished));
         if line.is_empty() {
             return None;
+        }
+        if stream == REPORTS {
+            return Some(line);
         }
         self.streams[stream].follows_heading =
             ended.begins_write && panic_lines::begins_traceback(&line);

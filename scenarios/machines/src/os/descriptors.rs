@@ -43,7 +43,7 @@ pub(super) enum Kind {
     Null,
     /// `/dev/zero`.
     Zero,
-    /// The standard output of a program, or with 1 its standard error.
+    /// The standard output of a program, or with 1 its standard error, or with 2 the file of its assertions.
     Output(usize),
     /// A duplicate of a real descriptor, such as tokio's pipe for signals. It is never ready.
     Real(Fd),

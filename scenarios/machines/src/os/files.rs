@@ -18,10 +18,12 @@ use synod_tracer::Error::Errno;
 use synod_tracer::libc::*;
 use synod_tracer::{At, Descriptors as _, Fd, Files, RangeLock, Result, Status};
 
+use super::console::REPORTS;
 use super::descriptors::Kind;
 use super::locks::{Family, Held};
 use super::paths::{Entry, is_of_system};
 use super::threads::Thread;
+use crate::cluster::assertions;
 use crate::disk::{Attributes, CAPACITY, Change, DIRECTORY, Inode, identity, shown};
 use crate::file::OpenFile;
 use crate::lock;
@@ -250,6 +252,9 @@ impl Files for Thread {
             Some("/dev/zero") => return self.add(Kind::Zero, flags),
             Some("/dev/stdout") if self.is_of_program() => return self.duplicate(STDOUT_FILENO, 0),
             Some("/dev/stderr") if self.is_of_program() => return self.duplicate(STDERR_FILENO, 0),
+            Some(assertions::FILE) if self.machine().system().cluster.is_some() => {
+                return self.add(Kind::Output(REPORTS), flags);
+            }
             Some("/dev/tty") if self.is_of_program() => return Err(Errno(ENXIO)),
             _ => {}
         }
@@ -353,6 +358,9 @@ impl Files for Thread {
     }
 
     fn resize(&self, fd: Fd, length: u64) -> Result {
+        if matches!(self.description(fd)?.kind, Kind::Output(REPORTS)) {
+            return Ok(());
+        }
         self.with_file(fd, |file, flags| {
             let open = file.writable(flags).map_err(|_| Errno(EINVAL))?;
             if open.length() != length {
@@ -386,7 +394,11 @@ impl Files for Thread {
     fn sync(&self, fd: Fd) -> Result {
         self.preempt()?;
         let description = self.description(fd)?;
-        let Kind::File(file) = &description.kind else { return Err(Errno(EINVAL)) };
+        let file = match &description.kind {
+            Kind::File(file) => file,
+            Kind::Output(REPORTS) => return Ok(()),
+            _ => return Err(Errno(EINVAL)),
+        };
         if lock(file).real.is_none() {
             lock(file).open.announce_sync();
             self.pay_for_change();

@@ -9,13 +9,19 @@ use synod_tracer::Error::Errno;
 use synod_tracer::libc::*;
 use synod_tracer::{At, Clock, Descriptors as _, Ending, Fd, Programs, Result};
 
-use super::console::Console;
+use super::console::{Console, REPORTS};
 use super::futex::Futexes;
 use super::paths::Entry;
 use super::threads::Thread;
+use crate::Line;
 use crate::lock;
+use crate::machine::Output;
+use crate::problem::{Note, Value};
 use crate::supervisor::Cause;
-use crate::{Line, record};
+
+/// What the programs of a file may print in one run. All of it is kept.
+const MOST_PRINTED_LINES: usize = 100_000;
+const MOST_PRINTED_BYTES: usize = 32 << 20;
 
 #[derive(Default)]
 pub(super) struct Own {
@@ -43,15 +49,59 @@ impl Thread {
     }
 
     pub(super) fn print(&self, stream: usize, bytes: &[u8]) {
-        let node = self.machine().lock().id.index();
+        let (machine, system) = (self.machine(), self.machine().system());
+        if system.cluster.is_some() && !self.has_room_for(bytes) {
+            return;
+        }
+
+        let id = machine.lock().id;
+        let is_of_client = stream == 0 && !system.is_node(id);
         let mut console = lock(&self.program().console);
         for text in console.write(stream, bytes) {
-            record(Line { node, text });
+            if stream == REPORTS {
+                machine.lock().outputs.push(Output::Report(text));
+            } else if is_of_client && text.trim_start().starts_with('{') {
+                machine.lock().outputs.push(Output::Answer(text));
+            } else {
+                let note = Note::Record(Value::of(Line { node: id.index(), text }));
+                system.seen().recorded.insert(std::any::type_name::<Line>());
+                machine.lock().outputs.push(Output::Note(note));
+            }
         }
         if let Some(line) = &console.first_panic {
-            let first = &mut self.machine().system().seen().first_printed_panic;
-            first.get_or_insert_with(|| format!("n{node}: {line}"));
+            let first = &mut system.seen().first_printed_panic;
+            first.get_or_insert_with(|| format!("{}: {line}", machine.label()));
         }
+    }
+
+    /// Counts output towards the limit of a run, and fails the run beyond that.
+    fn has_room_for(&self, bytes: &[u8]) -> bool {
+        let mut run = self.machine().system().run();
+        let is_within =
+            |[bytes, lines]: [usize; 2]| bytes <= MOST_PRINTED_BYTES && lines <= MOST_PRINTED_LINES;
+        let had_room = is_within(run.output);
+        run.output[0] += bytes.len();
+        run.output[1] += bytes.iter().filter(|byte| **byte == b'\n').count();
+        let has_room = is_within(run.output);
+        drop(run);
+
+        if had_room && !has_room {
+            let sentence = format!(
+                "floods its output: the programs of one run may print {MOST_PRINTED_LINES} lines and {} MiB. Let it log less",
+                MOST_PRINTED_BYTES >> 20
+            );
+            self.give_up(&sentence);
+        }
+        has_room
+    }
+
+    /// Ends the run, and all later ones. It has met a limit that protects the real machine.
+    fn give_up(&self, sentence: &str) {
+        let (machine, quote) = (self.machine(), lock(&self.program().console).quote(false));
+        let seed = machine.system().run().seed;
+        let reason = format!("in the run with seed {seed}, {} {sentence}{quote}", machine.label());
+        machine.system().seen().fatal.get_or_insert(reason);
+        self.halt(Cause::Unsupported, sentence);
     }
 
     /// Ends the process at once, so that no further thread runs.
@@ -138,15 +188,23 @@ impl Programs for Thread {
     }
 
     fn exhaust_memory(&self) {
-        let sentence = format!(
-            "has used more than the {} MiB of memory that its machine has; `Program::memory` sets that",
-            self.memory() >> 20
-        );
-        let (machine, quote) = (self.machine(), lock(&self.program().console).quote(false));
-        let seed = machine.system().run().seed;
-        let reason = format!("in the run with seed {seed}, {} {sentence}{quote}", machine.label());
-        machine.system().seen().fatal.get_or_insert(reason);
-        self.halt(Cause::Unsupported, &sentence);
+        let key =
+            if self.machine().system().cluster.is_some() { "memory" } else { "Program::memory" };
+        let mebibytes = self.memory() >> 20;
+        self.give_up(&format!("has used more than the {mebibytes} MiB of memory that its machine has; `{key}` sets that"));
+    }
+
+    fn ends_after(&self, computed: Duration) -> bool {
+        let Some(cluster) = &self.machine().system().cluster else { return false };
+        let limit = cluster.work_limit();
+        let is_over = crate::span(computed) >= limit;
+        if is_over {
+            self.give_up(&format!(
+                "has computed for {limit} of processor time without a system call. Look for a loop that never waits; \
+                 `work_limit` raises the limit"
+            ));
+        }
+        is_over
     }
 
     fn note_missing(&self, feature: &'static str) {

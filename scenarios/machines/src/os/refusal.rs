@@ -45,8 +45,12 @@ impl Os for Thread {
     fn refuse(&self, function: &str, reason: &str) -> i32 {
         let (system, (number, error)) = (self.machine().system(), error_of(function));
         if !system.declined.contains(function) {
+            let setting = match system.cluster {
+                Some(_) => format!("decline = [{function:?}] to the top of the file"),
+                None => format!(".decline({function:?}) to the test"),
+            };
             self.fail_with_caller(&format!(
-                "called `{function}`, {reason}. If it can do without, add .decline({function:?}) to the test, and that call fails with {error}"
+                "called `{function}`, {reason}. If it can do without, add {setting}, and that call fails with {error}"
             ));
             return EPERM;
         }

@@ -106,6 +106,7 @@ impl Runtime for Threaded {
         self.process.advance(passed);
         match input {
             Input::Event(event) => enter(&self.kernel, event),
+            Input::Line(_) | Input::Halt(_) => unreachable!("only programs get these"),
             Input::Job(job) => {
                 let jobs = self.jobs.take().unwrap_or_else(|| self.start());
                 // The main thread is gone only if it has failed the run.

@@ -4,13 +4,16 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
+use std::task::{Context, Waker};
 use std::time::Duration;
 use std::{env, io};
 
 use synod_tracer::libc::{AT_FDCWD, O_RDONLY, O_WRONLY};
 use synod_tracer::{At, Result, Traced};
 
+use super::console::Console;
 use super::descriptors::Kind;
+use super::pipes::End;
 use super::process::Process;
 use super::program::Own;
 use super::threads::Thread;
@@ -18,6 +21,7 @@ use crate::lock;
 use crate::machine::Machine;
 use crate::program::{HOME, Program};
 use crate::runtime::{Input, Runtime, Tracer};
+use crate::supervisor::Cause;
 
 pub(crate) const TRACER: Tracer = Tracer { check, boot, kill_all: Traced::kill_all };
 
@@ -25,6 +29,8 @@ const HOSTS: &str = "/etc/hosts";
 
 struct Executed {
     process: Arc<Process>,
+    /// The end of the pipe from which a client reads.
+    input: End,
     _traced: Traced,
 }
 
@@ -40,7 +46,9 @@ fn find(name: &Path) -> io::Result<PathBuf> {
     let folders = env::var_os("PATH").unwrap_or_default();
     let found = env::split_paths(&folders).map(|folder| folder.join(name)).find(is_executable);
     found.ok_or_else(|| {
-        io::Error::other("no folder of the PATH has it. Install it, or give a path such as ./server; arguments belong in `args`")
+        io::Error::other(
+            "no folder of the PATH has it. Install it, or give a path such as ./server",
+        )
     })
 }
 
@@ -77,13 +85,17 @@ fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
         user,
         identity: user.map(|id| [id; 3]).into(),
         memory: program.memory,
+        console: Console::new(system.cluster.is_some()).into(),
         ..Own::default()
     };
     let process = Process::new(machine.clone(), machine.life(), Some(own));
 
     let kernel = Thread::of_kernel(&process);
-    let started = prepare(&kernel, &program).and_then(|()| traced.start(&kernel));
-    let executed = Executed { process, _traced: traced };
+    let [reader, input] = End::pair(None);
+    let is_client = !system.is_node(machine.lock().id);
+    let stdin = if is_client { Kind::Pipe(reader) } else { Kind::Null };
+    let started = prepare(&kernel, &program, stdin).and_then(|()| traced.start(&kernel));
+    let executed = Executed { process, input, _traced: traced };
     match started {
         Ok(()) => Ok(Box::new(executed)),
         Err(synod_tracer::Error::Errno(number)) => Err(io::Error::from_raw_os_error(number)),
@@ -92,8 +104,8 @@ fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
 }
 
 /// Opens the standard streams, and installs the files on a new disk.
-fn prepare(kernel: &Thread, program: &Program) -> Result {
-    kernel.add(Kind::Null, O_RDONLY)?;
+fn prepare(kernel: &Thread, program: &Program, stdin: Kind) -> Result {
+    kernel.add(stdin, O_RDONLY)?;
     kernel.add(Kind::Output(0), O_WRONLY)?;
     kernel.add(Kind::Output(1), O_WRONLY)?;
 
@@ -120,9 +132,19 @@ fn prepare(kernel: &Thread, program: &Program) -> Result {
 
 impl Runtime for Executed {
     fn step(&mut self, passed: Duration, input: Input<'_>) -> Option<Duration> {
-        let Input::Event(event) = input else { unreachable!("only closures have tasks") };
         self.process.advance(passed);
-        event();
+        match input {
+            Input::Event(event) => event(),
+            // A client that has closed its input gives no answer, and fails for that.
+            Input::Line(line) => {
+                _ = self.input.poll_write(line.as_bytes(), &Context::from_waker(Waker::noop()))
+            }
+            Input::Halt(sentence) => {
+                Thread::of_kernel(&self.process).halt(Cause::Unsupported, sentence);
+                return None;
+            }
+            Input::Job(_) => unreachable!("only closures have tasks"),
+        }
 
         // The verdict stands, and the clients would keep the other programs busy until the liveness timeout.
         if self.process.machine.system().run().has_failed {

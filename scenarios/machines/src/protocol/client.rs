@@ -11,7 +11,14 @@ use crate::runtime::{self, Input};
 use crate::system::System;
 
 impl Hosted {
-    pub(super) fn operate(&mut self, op: Op, ctx: &mut Context<'_, Self>) {
+    pub(super) fn operate(&mut self, op: Op, is_calm: bool, ctx: &mut Context<'_, Self>) {
+        if let Some(driver) = &mut self.driver {
+            return match driver.add(&op, is_calm) {
+                Ok(()) => self.feed(ctx),
+                Err(reason) => self.end_operation(Err(reason), ctx),
+            };
+        }
+
         let (system, machine) = (System::current(), self.machine.clone());
         let start = move |client: &mut Option<_>| {
             let task = client.get_or_insert_with(&system.clients[op.client()])(op);
@@ -42,6 +49,9 @@ impl Hosted {
         let system = System::current();
         let since = ctx.elapsed().max(Time::ZERO + ctx.config().start_up.unwrap_or_default());
         self.operations.begin_calm(since, ctx);
+        if let Some(driver) = &mut self.driver {
+            driver.plan_last_round(since, ctx);
+        }
 
         if system.reader.is_some() && ctx.me().index() == system.nodes.len() {
             ctx.set_timer(Timer::ReadBack, since.since(ctx.elapsed()) + system.timescale());

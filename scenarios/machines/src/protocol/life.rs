@@ -28,12 +28,12 @@ impl Hosted {
             ctx.set_timer(Timer::Steady, system.timescale());
         }
 
-        let runtime = match system.nodes.get(id.index()) {
-            Some(Node::Program(program)) => match runtime::execute(&machine, program) {
+        let runtime = match system.program_of(id) {
+            Some(program) => match runtime::execute(&machine, program) {
                 Ok(runtime) => runtime,
                 Err(reason) => return self.supervise(Cause::Unsupported, &reason, ctx),
             },
-            _ => runtime::boot(
+            None => runtime::boot(
                 &machine,
                 machine.life(),
                 real(ctx.config().tick.max(Duration::from_millis(1))),
@@ -57,9 +57,9 @@ impl Hosted {
                 };
                 self.step(ctx, Input::Job(Box::new(start)));
             }
-            Some(Node::Program(_)) => self.step(ctx, Input::Event(&mut || {})),
-            // A client begins with its first operation.
-            None => {}
+            _ if system.program_of(id).is_some() => self.step(ctx, Input::Event(&mut || {})),
+            // A closure of a client begins with its first operation.
+            _ => {}
         }
     }
 
@@ -79,6 +79,14 @@ impl Hosted {
 
         let has_supervisor = system.is_node(ctx.me()) && !ctx.config().is_of_old_case();
         let sentence = format!("{} {text}", self.machine.label());
+        let sentence = match self.driver {
+            Some(_) if cause != Cause::Unsupported => {
+                format!(
+                    "{sentence}\nA client must run until its input ends, and answer an error with the type \"fail\" or \"info\"."
+                )
+            }
+            _ => sentence,
+        };
         if !has_supervisor || !self.machine.fate().excuses(cause) {
             system.seen().first_failure.get_or_insert_with(|| sentence.clone());
             system.run().has_failed = true;
@@ -114,8 +122,12 @@ impl Hosted {
         drop(run);
 
         if !is_job {
-            let why =
-                format!("does not run: {sentence} (if it is a job, set may_exit=[{}])", ctx.me().0);
+            let value = if self.machine.system().cluster.is_some() {
+                " = true".to_owned()
+            } else {
+                format!("=[{}]", ctx.me().0)
+            };
+            let why = format!("does not run: {sentence} (if it is a job, set may_exit{value})");
             self.owe(Duty::Run, &why, ctx);
         }
     }

@@ -212,6 +212,7 @@ pub(super) fn prepare(
             agree(args.seeds.as_ref(), seeds, &scenario, reference)?;
             planned.push((sides.len() + planned.len(), label, laid));
             super::super::warn_of_memory(&scenario, terminal);
+            super::super::machines::admit(&scenario.points)?;
             scenarios.push(scenario);
         }
     }

@@ -133,6 +133,11 @@ impl<'a> Search<'a> {
             message: format!("there are {count} axes; a frontier has two"),
             next: "--over protocol.nodes=4..10:1 --over liars=0..3:1".into(),
         })?;
+        crate::command::machines::refuse(
+            "frontier",
+            std::slice::from_ref(point),
+            &args.scenario.scenario,
+        )?;
         let counts_faults = axes.iter().any(|axis| [LIARS, CRASHES].contains(&axis.path.as_str()));
         let honoured =
             if counts_faults { honoured::FRONTIER } else { honoured::FRONTIER.and(Topic::Faults) };

@@ -168,7 +168,7 @@ impl<'a> Swarm<'a> {
         self.bases.iter().any(|it| it.stage(it.point.simulation.as_ref()).draws(kind))
     }
 
-    /// Learns how many disk events there are to aim at. A test makes one run at a time, so its cases still repeat.
+    /// Learns how many disk events there are to aim at. No batch of a test depends on the threads, so its cases still repeat.
     pub(super) fn learn(&self, case: &Case, outcome: &Outcome) {
         if Policy::of(case.point.entry).aims_at_disk {
             let events = outcome.marks.iter().map(|(_, count)| *count).sum();

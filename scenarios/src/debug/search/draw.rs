@@ -1,5 +1,6 @@
 //! Runs drawn cases in batches, and decides which of them is a counterexample.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use rayon::prelude::*;
@@ -12,6 +13,7 @@ use crate::debug::shrink::{Failure, judged};
 
 /// The runs of a batch, at a cost of one for each event. This must not depend on the number of threads.
 const BATCH: u64 = 32;
+const FIRST_BATCH: u64 = 6;
 
 /// The most events of one run, at a cost of one each. Short runs that need more have run away.
 const LONGEST_RUN: u64 = 400_000;
@@ -46,6 +48,11 @@ impl Search<'_> {
         self.request.scenario.points[0].simulation.event_cost()
     }
 
+    /// Whether the runs of a test share nothing, so that they can be made side by side.
+    fn has_own_processes(&self) -> bool {
+        self.request.scenario.points[0].simulation.programs().is_some()
+    }
+
     /// The number of cases in the next batch, and the most events of each.
     pub(super) fn batch_size(&self, tally: &Tally) -> (usize, u64) {
         let longest = (LONGEST_RUN / self.event_cost()).max(LONGEST_RUN / 20);
@@ -59,6 +66,11 @@ impl Search<'_> {
                 ((left / longest).clamp(1, count) as usize, left.min(most))
             }
             Budget::Work(_) => (count as usize, longest),
+            // Cases are drawn by what earlier batches have shown, so the first is small.
+            Budget::Cases(all) if self.has_own_processes() => {
+                let count = if tally.cases == 0 { FIRST_BATCH } else { BATCH };
+                (count.min(all.saturating_sub(tally.cases)) as usize, LONGEST_RUN)
+            }
             Budget::Cases(_) => (1, LONGEST_RUN),
         }
     }
@@ -69,8 +81,9 @@ impl Search<'_> {
         // A bug can make runs very slow, so none begins after one that is certain to end the search. Which of the later
         // runs were made anyway depends on the threads. The loop below returns before it reaches them.
         let first_unsafe = AtomicUsize::new(usize::MAX);
+        let watcher: &dyn Observer = observer;
         let run_at = |place: usize| {
-            if place > first_unsafe.load(Ordering::Relaxed) {
+            if place > first_unsafe.load(Ordering::Relaxed) || watcher.is_interrupted() {
                 return None;
             }
             let number = tally.next.wrapping_add(place as u64);
@@ -85,7 +98,7 @@ impl Search<'_> {
             let run = self.run_case(case);
 
             if let Some(failure) = self.failure_of(&run)
-                && failure.verdict == Verdict::Unsafe
+                && (failure.verdict == Verdict::Unsafe || self.has_own_processes())
                 && !tally.skipped.contains_key(&failure.reason)
             {
                 first_unsafe.fetch_min(place, Ordering::Relaxed);
@@ -94,9 +107,11 @@ impl Search<'_> {
             let difference = if is_repeated { self.difference(&run) } else { None };
             Some((run, difference))
         };
-        let runs: Vec<_> = (0..count).into_par_iter().with_max_len(1).map(run_at).collect();
+        // The threads take the places in their order, so that the first failure ends the batch soon.
+        let places = (0..count).par_bridge().map(|place| (place, run_at(place)));
+        let runs: BTreeMap<_, _> = places.collect();
 
-        for made in runs {
+        for made in runs.into_values() {
             tally.spend(made.as_ref().map_or(0, |(run, _)| run.events), self.event_cost());
             let Some((run, difference)) = made else { continue };
             tally.add(&run.case, &run.outcome, &self.swarm);

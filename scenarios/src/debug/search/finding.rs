@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use rayon::prelude::*;
+use sim_core::outcome::Outcome;
 
 use super::cases::Case;
 use super::draw::Run;
@@ -11,6 +12,7 @@ use super::{Budget, Corpus, Observer, Search, Tally};
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::debug::shrink::{self, Failure, MOST_TRIES, OTHERS, Rules, Shrunk, Task, cost};
+use crate::load::point::Point;
 
 /// The work of shrinking, in events of Raft.
 const SHRINKING: u64 = 40_000_000;
@@ -46,15 +48,25 @@ impl Finding {
     }
 }
 
+/// The pattern or the assertion that a run of real programs violates. All of them share one property, whose witness begins
+/// with it in quotes, and shrinking must not drift from one to another.
+fn subject_of(point: &Point, outcome: &Outcome) -> Option<String> {
+    let witness = &point.simulation.programs().and(outcome.first_violation())?.witness;
+    Some(witness.strip_prefix('"')?.split_once("\" ")?.0.to_owned())
+}
+
 impl Search<'_> {
     /// Saves, announces and shrinks a finding. `next` is the number of the first case that was not tried.
     pub(super) fn keep(&self, finding: &mut Finding, next: u64, observer: &mut dyn Observer) {
         self.swarm.lift_limit(&mut finding.run.case);
         let case = &finding.run.case;
+        let subject = &subject_of(&case.point, &finding.run.outcome);
 
         // Without any work, shrinking only writes the case down.
-        let Some(whole) = self.shrink(case, 0, &|_| {}, observer) else { return };
-        let table = Origin::new(self.request, self.swarm.origin(case), &whole.failure).table();
+        let Some(whole) = self.shrink(case, 0, subject, &|_| {}, observer) else { return };
+        let mut origin = Origin::new(self.request, self.swarm.origin(case), &whole.failure);
+        origin.files = observer.files(&case.point);
+        let table = origin.table();
         let text = shrink::draft(&case.point, case.seed, &whole) + &table;
         let file = self.request.corpus.add(&whole.failure.reason, &text);
         finding.kept = Some(Kept { shrunk: whole, drawn: case.drawn.clone(), text, file });
@@ -80,7 +92,7 @@ impl Search<'_> {
                 );
             }
         };
-        let Some(shrunk) = self.shrink(case, work, &save, observer) else { return };
+        let Some(shrunk) = self.shrink(case, work, subject, &save, observer) else { return };
 
         kept.text = shrink::regression_test(&case.point, case.seed, &shrunk, None) + &table;
         kept.shrunk = shrunk;
@@ -121,6 +133,8 @@ impl Search<'_> {
                 tally.spend(run.as_ref().map_or(0, |run| run.events), self.event_cost());
                 if let Some(run) = run
                     && self.failure_of(&run).as_ref() == Some(failure)
+                    && subject_of(&run.case.point, &run.outcome)
+                        == subject_of(&long.case.point, &long.outcome)
                     && let Some(Run { mut case, .. }) = self.confirmed(run)
                 {
                     self.swarm.lift_limit(&mut case);
@@ -136,6 +150,7 @@ impl Search<'_> {
         &self,
         case: &Case,
         work: u64,
+        subject: &Option<String>,
         progress: &(dyn Fn(&Shrunk) + Sync),
         observer: &dyn Observer,
     ) -> Option<Shrunk> {
@@ -150,7 +165,9 @@ impl Search<'_> {
             work: Some(work),
             fixed: &self.fixed_paths(case),
             expected: self.swarm.unguaranteed(case),
-            is_known: &|point, outcome| self.known(point, outcome).is_some(),
+            is_known: &|point, outcome| {
+                self.known(point, outcome).is_some() || subject_of(point, outcome) != *subject
+            },
             progress,
             is_stopped: &|| observer.is_stopped(),
         };

@@ -58,8 +58,6 @@ pub(crate) struct TestModel<'a> {
     pub(crate) words: String,
     /// A failure with one of these texts in its message or its story does not end the search.
     pub(crate) known: &'a [String],
-    /// The digests of the real files that its runs have read so far, by their paths.
-    pub(crate) files: fn() -> BTreeMap<String, String>,
 }
 
 /// The client of a search.
@@ -71,6 +69,16 @@ pub(crate) trait Observer: Sync {
 
     /// Hears once of each drawn case that was run.
     fn ran(&mut self, _point: &Point, _outcome: &Outcome) {}
+
+    /// Asked before each run of a batch. After an interruption, the others are not made.
+    fn is_interrupted(&self) -> bool {
+        false
+    }
+
+    /// The digests of the real files that the runs have read so far, by their paths.
+    fn files(&self, _point: &Point) -> BTreeMap<String, String> {
+        BTreeMap::new()
+    }
 
     /// Hears of a counterexample that has been saved, before it is shrunk.
     fn found(&mut self, finding: &Finding);

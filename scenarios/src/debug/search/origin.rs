@@ -46,7 +46,7 @@ impl Origin {
             failure: Some(failure.reason.clone()),
             faults: request.test.as_ref().map(|test| test.words.clone()),
             settings: Some(settings_of(written)),
-            files: request.test.as_ref().map(|test| (test.files)()).unwrap_or_default(),
+            files: BTreeMap::new(),
         }
     }
 

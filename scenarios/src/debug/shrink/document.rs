@@ -94,8 +94,9 @@ pub(super) fn places(root: &Json) -> Vec<Path> {
             let is_key = |name: &str| path.is_empty() && step == Step::Key(name.to_owned());
             let is_order = is_key("order");
             // What a failure is measured by stays, and so do the rules of its run.
-            let is_of_program = value["kind"] == crate::load::program::PROGRAM
-                && step != Step::Key("nodes".to_owned());
+            let is_of_program = value["kind"] == crate::load::machines::MACHINES
+                || value["kind"] == crate::load::program::PROGRAM
+                    && step != Step::Key("nodes".to_owned());
             let is_kept = is_of_program || KEPT.iter().any(|key| is_key(key));
             let inside = [path.clone(), vec![step]].concat();
             if !is_order && !is_kept {

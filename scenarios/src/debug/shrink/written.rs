@@ -187,8 +187,9 @@ fn text_of(
 ) -> String {
     let (failure, after) = (&shrunk.failure, &shrunk.after);
     // A test is for the program as it will be.
-    if let Some(keys) =
-        root["protocol"].as_object_mut().filter(|it| it["kind"] == crate::load::program::PROGRAM)
+    if let Some(keys) = root["protocol"]
+        .as_object_mut()
+        .filter(|it| crate::load::program::has_folder(it["kind"].as_str()))
     {
         keys.retain(|key, value| key != "files" && *value != json!([]));
     }

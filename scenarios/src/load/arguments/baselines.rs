@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::rc::Rc;
 
 use crate::load::catalog::PROTOCOL;
-use crate::load::program::PROGRAM;
+use crate::load::program::has_folder;
 use crate::load::scenario::{self, Overrides, Scenario};
 
 /// Several stages of a translation look at the scenario. Loading it may read large tables, so they share one copy.
@@ -33,7 +33,7 @@ impl Baselines {
     /// Whether a protocol has a leader at the default time of a fault. Protocols announce leaders only as they run, so
     /// this takes one run with default settings. What cannot run so, such as a program, is taken to have one.
     pub(crate) fn has_leader(&self, protocol: &str) -> bool {
-        if protocol == PROGRAM {
+        if has_folder(Some(protocol)) {
             return true;
         }
         let scenario = self.get(&format!("{PROTOCOL}{protocol}"));

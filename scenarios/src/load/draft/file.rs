@@ -19,7 +19,7 @@ use crate::load::catalog::{self, Find, Found};
 use crate::load::defaults::NEWEST;
 use crate::load::form;
 use crate::load::variant::Variant;
-use crate::load::{placement, system_file};
+use crate::load::{machines, placement, system_file};
 
 /// How many files may extend each other.
 const LONGEST_CHAIN: usize = 16;
@@ -121,6 +121,7 @@ pub(super) fn pin_clients_of_shrunk_files(draft: &mut Draft<Context<'_>>) -> Ste
 
 /// Replaces short and old names by their paths.
 pub(super) fn expand_short_form(draft: &mut Draft<Context<'_>>) -> Step {
+    machines::lift(&mut draft.root);
     form::expand(&mut draft.root, draft.context.sources, &mut draft.errors);
     unify_names(&mut draft.root, draft.context.sources, &mut draft.errors);
     draft.stop_at_errors()
@@ -145,6 +146,7 @@ pub(super) fn merge_extended_file(draft: &mut Draft<Context<'_>>) -> Step {
         chain.ended.extend(ended_axes(&base, &draft.root, sources));
         draft.root = merge(base, std::mem::replace(&mut draft.root, Settings::empty()));
     }
+    machines::lift(&mut draft.root);
     form::hand_down(&mut draft.root);
     Ok(())
 }

@@ -18,7 +18,7 @@ use crate::load::curve;
 use crate::load::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
 use crate::load::derived::{self, Assumed, Derived, Timing};
 use crate::load::flags;
-use crate::load::{form, identity, presets, program, variant};
+use crate::load::{form, identity, machines, presets, program, variant};
 use crate::systems::server_file::ServerFile;
 use crate::team::Team;
 
@@ -170,6 +170,9 @@ pub(super) fn choose_protocol(draft: &mut Draft<Context>) -> Step {
         Ok(entry) => {
             variant::apply(root, entry, errors);
             (context.entry, context.flags) = (Some(entry), flags::apply(root, entry, errors));
+            if entry.name == machines::MACHINES {
+                context.derived.names = machines::complete(root, entry, errors);
+            }
         }
         Err(error) => errors.push(error),
     }

@@ -17,7 +17,7 @@ use crate::load::catalog::Find;
 use crate::load::defaults::NEWEST;
 use crate::load::derived::usual_nodes;
 use crate::load::dropped::Dropped;
-use crate::load::{data, form, phrase, program};
+use crate::load::{data, form, machines, phrase, program};
 use crate::team::panel::{PANEL, answers};
 use crate::team::{NODES, TEAM};
 
@@ -48,6 +48,8 @@ pub(crate) fn prepare(
 pub(super) fn merge_profile(draft: &mut Draft<Context<'_>>) -> Step {
     let Context { profile, folder, sources, find, .. } = &mut draft.context;
     apply_profile(&mut draft.root, *profile, sources, &mut draft.errors);
+    machines::lift(&mut draft.root);
+    machines::choose_seeds(&mut draft.root);
     Ok(data::read_later(&mut draft.root, *folder, find, sources)?)
 }
 
@@ -55,6 +57,7 @@ pub(super) fn merge_command_line(draft: &mut Draft<Context<'_>>) -> Step {
     let Context { set, sources, find, .. } = &mut draft.context;
     for argument in *set {
         apply_set(&mut draft.root, argument, sources, &mut draft.errors);
+        machines::lift(&mut draft.root);
     }
     Ok(data::read_later(&mut draft.root, None, find, sources)?)
 }

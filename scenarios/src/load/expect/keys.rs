@@ -294,7 +294,7 @@ pub(crate) fn condition(
         }
         let wanted = plain(&field.settings);
         let is_known = |kind: &Json| {
-            *kind == crate::load::program::PROGRAM
+            crate::load::program::has_folder(kind.as_str())
                 || registry::entries().iter().any(|entry| *kind == entry.name)
         };
         let values = wanted.as_array().map_or(std::slice::from_ref(&wanted), Vec::as_slice);
@@ -358,7 +358,7 @@ pub(crate) fn known_metric(
     if metric == crate::load::phrase::RPO {
         return match entries
             .iter()
-            .find(|entry| !["log", "kv", "register"].contains(&entry.problem))
+            .find(|entry| !["log", "kv", "register", "operations"].contains(&entry.problem))
         {
             Some(entry) => {
                 Err(Diagnostic::new("E0402", "`rpo` is a limit of logs and stores", origin)

@@ -13,6 +13,7 @@ use crate::base::setting_names::{SHORT, SHORT_IN_FILES};
 use crate::load::draw::MOST_DRAWS;
 use crate::load::exclude::{self, Exclusion};
 use crate::load::grid::{self, Axis};
+use crate::load::machines;
 use crate::load::point::{self, Point};
 use crate::load::vocabulary::Vocabulary;
 use crate::systems::{is_scenario_key, scenario_keys};
@@ -48,7 +49,8 @@ pub(super) fn per_year(
 pub(super) fn unknown_keys(root: &Settings) -> Vec<Diagnostic> {
     let Value::Table(fields) = &root.value else { return Vec::new() };
     let short = SHORT.into_iter().chain(SHORT_IN_FILES).map(|(name, _)| name);
-    let names: Vec<&str> = scenario_keys().chain(short).collect();
+    let of_machines = machines::KEYS.into_iter().filter(|_| machines::is_listed_in(root));
+    let names: Vec<&str> = scenario_keys().chain(short).chain(of_machines).collect();
     let first = root.get("protocol").map(|it| items(it).first().unwrap_or(it));
     let entry = first.and_then(|it| text_of(it.get("kind")?)).and_then(point::entry);
     let labels = super::listed::labels(root);

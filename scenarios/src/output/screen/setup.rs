@@ -154,8 +154,9 @@ fn team(points: &[Point]) -> Option<String> {
     let agents = points.first().map(|point| point.derived.names.agents(point.entry))?;
     let is_shared = points.iter().all(|point| point.derived.names.agents(point.entry) == agents);
     let count = agents.len();
+    let noun = if points[0].simulation.programs().is_some() { "machine" } else { "agent" };
     (is_shared && count > 0).then(|| {
-        format!("{count} agent{} ({})", plural(count as u64), clipped(&agents.join(", "), 40))
+        format!("{count} {noun}{} ({})", plural(count as u64), clipped(&agents.join(", "), 40))
     })
 }
 

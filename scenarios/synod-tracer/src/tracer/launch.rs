@@ -23,7 +23,7 @@ use crate::os::{Os, Result};
 use crate::{argument, real};
 
 /// The processor time after which a running thread is looked at.
-const TICK_TIME: Duration = Duration::from_millis(4);
+pub(super) const TICK_TIME: Duration = Duration::from_millis(4);
 
 const WORD: usize = size_of::<usize>();
 

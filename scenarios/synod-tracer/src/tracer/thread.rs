@@ -8,6 +8,7 @@ use std::time::Duration;
 use libc::*;
 
 use super::instructions::Emulated;
+use super::launch::TICK_TIME;
 use super::signals::Signals;
 use super::spinning::{self, Plan, Probe};
 use super::tracee::{Stop, TICK, Tracee};
@@ -76,6 +77,7 @@ enum Reason {
     Spins,
     Killed(c_int),
     OutOfMemory,
+    OutOfTime,
 }
 
 impl Thread {
@@ -135,6 +137,7 @@ impl Thread {
                 Reason::Spins => self.take_nap(),
                 Reason::Killed(signal) => self.os.terminate(Ending::Signal(signal)),
                 Reason::OutOfMemory => self.os.exhaust_memory(),
+                Reason::OutOfTime => {}
             }
         }
     }
@@ -175,6 +178,9 @@ impl Thread {
                 }
                 Stop::Signal(TICK) => {
                     ticks += 1;
+                    if self.os.ends_after(TICK_TIME * ticks as u32) {
+                        return Reason::OutOfTime;
+                    }
                     probe = Plan::after(ticks, lock(&self.process.threads).len() == 1);
                 }
                 Stop::Signal(SIGSEGV) if let Some(instruction) = self.emulate(now) => {

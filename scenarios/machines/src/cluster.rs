@@ -1,0 +1,22 @@
+//! A cluster that a scenario file describes: machines that execute programs, and clients that are programs too.
+//!
+//! `keys` is the file as it is written, and `layout` what follows from it. `simulation` makes each run, in which `driver`
+//! hands operations to a client, and `history`, `patterns` and `assertions` check what comes of them.
+
+mod words;
+mod keys;
+mod layout;
+mod workload;
+pub(crate) mod history;
+mod last_round;
+pub(crate) mod driver;
+pub(crate) mod assertions;
+mod patterns;
+mod prepare;
+mod evidence;
+mod export;
+mod simulation;
+
+pub(crate) use self::layout::Cluster;
+pub(crate) use self::prepare::Prepared;
+pub use self::simulation::entry;

@@ -1,0 +1,315 @@
+//! Hands operations to a client that is a program, one line at a time, and takes its answers.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use serde_json::{Value as Json, json};
+use sim_core::coverage::CoverageMark;
+use sim_core::digest::Digest;
+use sim_core::id::NodeId;
+use sim_core::protocol::Context;
+use sim_core::time::{Duration, Time};
+
+use super::Cluster;
+use super::history::{Meaning, Operation};
+use super::keys::Routing;
+use super::last_round::LastRound;
+use super::workload::{Answer, Request};
+use crate::duties::Duty;
+use crate::operations::{Operations, calm_interval};
+use crate::problem::Note;
+use crate::protocol::{ACKNOWLEDGED, Timer};
+use crate::{Hosted, Op, System};
+
+/// Before the first fault, a client has so many timescales for an answer.
+const LONGEST_WAIT: u64 = 5;
+
+/// A host has so many timescales to get the writes that it lacks in the last round.
+const LONGEST_LAG: u64 = 10;
+
+/// The time from an answer to the next line. The step that has the answer is still going on.
+const AT_ONCE: Duration = Duration::from_micros(1);
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Purpose {
+    Setup,
+    Load,
+    LastRound,
+}
+
+#[derive(Debug)]
+struct Waiting {
+    purpose: Purpose,
+    id: u64,
+    request: Request,
+    /// `None` for the one to which the client keeps.
+    host: Option<NodeId>,
+}
+
+pub(crate) struct Driver {
+    cluster: Arc<Cluster>,
+    client: usize,
+    /// Its host is the next at each failure.
+    turn: usize,
+    waiting: VecDeque<Waiting>,
+    /// The operation that the program has, with its place in the history.
+    open: Option<(Purpose, NodeId, usize)>,
+    has_answered: bool,
+    last_round: Option<LastRound>,
+}
+
+impl std::fmt::Debug for Driver {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Driver")
+    }
+}
+
+impl Driver {
+    pub(crate) fn new(
+        cluster: &Arc<Cluster>,
+        client: usize,
+        ctx: &mut Context<'_, Hosted>,
+    ) -> Self {
+        if client == 0 && cluster.client().setup {
+            ctx.set_timer(Timer::Setup, calm_interval());
+        }
+        Self {
+            cluster: Arc::clone(cluster),
+            client,
+            turn: client,
+            waiting: VecDeque::new(),
+            open: None,
+            has_answered: false,
+            last_round: None,
+        }
+    }
+
+    /// Why no operation can be made yet.
+    fn missing_setup(&self) -> Option<String> {
+        let system = System::current();
+        let history = &system.run().history;
+        if !self.cluster.client().setup || history.is_set_up {
+            return None;
+        }
+        let last = history.operations.iter().rfind(|it| it.end.is_some());
+        Some(
+            last.map_or("`setup` has no answer".to_owned(), |it| {
+                format!("`setup` {}", it.outcome())
+            }),
+        )
+    }
+
+    /// Takes an operation of the load or of the calm phase. An error ends it at once.
+    pub(crate) fn add(&mut self, op: &Op, is_calm: bool) -> Result<(), String> {
+        if let Some(reason) = self.missing_setup() {
+            return Err(reason);
+        }
+        let request = self.cluster.client().draw(op, is_calm);
+        let is_drawn = self.cluster.keys.routing == Routing::Random;
+        let host = is_drawn.then(|| op.pick(self.cluster.asked.iter().copied()));
+        self.waiting.push_back(Waiting { purpose: Purpose::Load, id: op.id(), request, host });
+        Ok(())
+    }
+
+    pub(crate) fn add_setup(&mut self) {
+        let request = Request::Setup;
+        self.waiting.push_back(Waiting { purpose: Purpose::Setup, id: 0, request, host: None });
+    }
+
+    /// Begins the next operation, unless the program has one. Returns its line.
+    pub(crate) fn next_line(&mut self, ctx: &mut Context<'_, Hosted>) -> Option<String> {
+        if self.open.is_some() {
+            return None;
+        }
+        let Waiting { purpose, id, request, host } = self.waiting.pop_front()?;
+        let asked = &self.cluster.asked;
+        let node = host.unwrap_or(asked[self.turn % asked.len()]);
+        let host = self.cluster.hosts[node.index()].name.clone();
+
+        let mut line = Json::Object(request.fields());
+        (line["id"], line["host"]) = (json!(id), json!(host));
+        ctx.indicate(Note::Operation(format!("asks {host}: {request}"), Meaning::Nothing));
+
+        let system = System::current();
+        let began = ctx.elapsed();
+        let operation = Operation { client: self.client, host, request, began, end: None };
+        self.open = Some((purpose, node, system.run().history.begin(operation)));
+        ctx.set_timer(Timer::Answer, system.timescale() * LONGEST_WAIT);
+        Some(format!("{line}\n"))
+    }
+
+    /// What is wrong with a client whose answer is overdue, unless a fault may explain that.
+    pub(crate) fn silence(&self) -> Option<String> {
+        let (system, (_, _, place)) = (System::current(), self.open?);
+        let run = system.run();
+        let request = &run.history.operations[place].request;
+        let advice = if self.has_answered {
+            "Give its calls a timeout, or raise `timescale`"
+        } else {
+            "An answer is one line of JSON on standard output, such as {\"type\":\"ok\"}, which must be flushed. If the \
+             client still waits for a server, give its calls a timeout, and raise `start_up`"
+        };
+        let time = system.timescale() * LONGEST_WAIT;
+        (!run.has_faults).then(|| {
+            format!("has not answered `{request}` within {time}, before any fault. {advice}.")
+        })
+    }
+
+    /// Takes a line of the program. Returns the result of an operation that [`Operations`] knows of.
+    ///
+    /// # Errors
+    /// What is wrong with the line.
+    pub(crate) fn take_answer(
+        &mut self,
+        line: &str,
+        ctx: &mut Context<'_, Hosted>,
+    ) -> Result<Option<Result<(), String>>, String> {
+        let Some((purpose, node, place)) = self.open.take() else {
+            let quote = String::from_iter(line.chars().take(200));
+            return Err(format!(
+                "printed {quote} without an operation to answer. Each gets one line; other JSON belongs on standard error"
+            ));
+        };
+        let system = System::current();
+        let request = system.run().history.operations[place].request.clone();
+        let mut answer = request.answer(line)?;
+        self.has_answered = true;
+        ctx.cancel_timer(Timer::Answer);
+        ctx.set_timer(Timer::Feed, AT_ONCE);
+
+        let result = match &answer {
+            Answer::Ok(_) => Ok(()),
+            Answer::Fail(error) | Answer::Info(error) => {
+                self.turn += 1;
+                Err(format!("`{request}` at {}: {error}", system.label(node)))
+            }
+        };
+        let mut meaning = match (&result, &request) {
+            (Err(_), _) | (_, Request::Setup | Request::Run(_)) => Meaning::Nothing,
+            _ if request.written().is_empty() => Meaning::Found,
+            _ => Meaning::Acknowledged,
+        };
+        match (purpose, &result) {
+            (Purpose::Setup, Ok(())) => system.run().history.is_set_up = true,
+            (Purpose::Setup, Err(_)) => ctx.set_timer(Timer::Setup, calm_interval()),
+            (Purpose::LastRound, Ok(())) => self.advance(place, &mut answer, &mut meaning, ctx),
+            (Purpose::LastRound, Err(error)) => self.repeat(error, ctx),
+            (Purpose::Load, _) => {}
+        }
+
+        let now = ctx.elapsed();
+        system.run().history.end(place, answer, now);
+        let outcome = system.run().history.operations[place].outcome();
+        ctx.indicate(Note::Operation(format!("{request} {outcome}"), meaning));
+        if meaning == Meaning::Acknowledged && now >= Time::ZERO + self.cluster.keys.start_up {
+            ctx.announce(ACKNOWLEDGED);
+        }
+        if result.is_ok() && request.only_reads() && system.tells_of_reads {
+            ctx.announce(CoverageMark::LOCAL_READ.reached());
+        }
+        Ok((purpose != Purpose::Setup).then_some(result))
+    }
+
+    /// Plans the last round, once the faults have ended at `since`.
+    pub(crate) fn plan_last_round(&mut self, since: Time, ctx: &mut Context<'_, Hosted>) {
+        if self.client != 0 {
+            return;
+        }
+        let system = System::current();
+        let start = (since + system.timescale()).max(Time::ZERO + system.end_of_load);
+        self.last_round = Some(LastRound::new(&self.cluster, start));
+
+        Duty::Finish.owe(ctx.me(), start, "the last round has not begun".to_owned(), ctx);
+        ctx.set_timer(Timer::LastRound, start.since(ctx.elapsed()));
+    }
+
+    /// Adds the next operation of the last round.
+    pub(crate) fn continue_last_round(
+        &mut self,
+        operations: &mut Operations,
+        ctx: &mut Context<'_, Hosted>,
+    ) {
+        if let Some(reason) = self.missing_setup() {
+            return self.repeat(&reason, ctx);
+        }
+        let round = self.last_round.as_ref().expect("it has set this timer");
+        let Some(task) = round.tasks.front().cloned() else {
+            System::current().run().history.is_last_round_over = true;
+            return Duty::Finish.fulfil(ctx.me(), ctx);
+        };
+
+        let seed = Digest::of(&(ctx.extras().seed(), round.tasks.len()));
+        let op = operations.add(None, seed as u32, ctx);
+        let request = task.request.unwrap_or_else(|| self.cluster.client().write(&op));
+        let at = task
+            .host
+            .map(|host| format!(" at {}", System::current().label(host)))
+            .unwrap_or_default();
+        let why = format!(
+            "c0 still waits for `{request}`{at}. If its calls have no timeout, give them one"
+        );
+        Duty::Finish.owe(ctx.me(), round.since, why, ctx);
+        self.waiting.push_back(Waiting {
+            purpose: Purpose::LastRound,
+            id: op.id(),
+            request,
+            host: task.host,
+        });
+    }
+
+    /// Handles a failure in the last round.
+    fn repeat(&mut self, error: &str, ctx: &mut Context<'_, Hosted>) {
+        let (system, round) = (System::current(), self.last_round.as_mut().expect("it has begun"));
+        let mut why = format!("an operation still fails: {error}");
+        if let Some(host) = round.tasks.front().and_then(|task| task.host) {
+            let sound = system.run().sound.clone();
+            // Without any sound node, this is not known yet, or the service is gone.
+            if !sound.contains(host) && self.cluster.asked.iter().any(|it| sound.contains(*it)) {
+                round.tasks.retain(|task| task.host != Some(host));
+            } else if self.cluster.asked.len() > 1 && !error.starts_with("`setup`") {
+                why += " (if that host is a follower or a standby, set all_serve = false)";
+            }
+        }
+        Duty::Finish.owe(ctx.me(), round.since, why, ctx);
+        ctx.set_timer(Timer::LastRound, calm_interval());
+    }
+
+    /// Handles a success in the last round. A read that comes too early is left out of the history, and repeated.
+    fn advance(
+        &mut self,
+        place: usize,
+        answer: &mut Answer,
+        meaning: &mut Meaning,
+        ctx: &mut Context<'_, Hosted>,
+    ) {
+        let (system, round) = (System::current(), self.last_round.as_mut().expect("it has begun"));
+        let (Answer::Ok(value), now) = (&*answer, ctx.elapsed()) else {
+            unreachable!("it has succeeded")
+        };
+        round.since = now;
+        Duty::Finish.owe(ctx.me(), now, "the last round has not ended".to_owned(), ctx);
+        ctx.set_timer(Timer::LastRound, AT_ONCE);
+
+        let history = &mut system.run().history;
+        let Operation { request, host, .. } = &history.operations[place];
+        if *request == Request::Dequeue && !value.is_null() {
+            return;
+        }
+        if *meaning == Meaning::Found && self.cluster.client().workload.is_read_back() {
+            let (missed, host) = (history.missed_by(place, value), host.clone());
+            if !missed.is_empty()
+                && now < *round.lags_since.get_or_insert(now) + system.timescale() * LONGEST_LAG
+            {
+                *answer = Answer::Fail(format!(
+                    "it lacks {} acknowledged writes, so Synod asks again",
+                    missed.len()
+                ));
+                *meaning = Meaning::Nothing;
+                return ctx.set_timer(Timer::LastRound, system.timescale() * 2);
+            }
+            history.read_back(missed, &host);
+            *meaning = Meaning::ReadBack;
+        }
+        round.tasks.pop_front();
+    }
+}

@@ -1,0 +1,60 @@
+//! What a run of a cluster has put to the test.
+
+use sim_core::machine::Evidence;
+use sim_core::outcome::{Judgement, Outcome};
+
+use super::Cluster;
+use super::assertions::ASSERTIONS;
+use super::history::{ISOLATION, LINEARIZABILITY};
+use super::patterns::NEVER;
+use crate::System;
+use crate::duties::RECOVERY;
+
+impl Cluster {
+    /// It must follow that run.
+    pub(super) fn evidence(&self, system: &System, outcome: &Outcome) -> Evidence {
+        let run = system.run();
+        let (mut evidence, seen) = (system.evidence_of(&run), system.seen());
+        evidence.real_files = seen.real_files.names();
+
+        for known in outcome.properties.iter().filter(|it| it.promised && it.property != ASSERTIONS)
+        {
+            let needs = match known.property {
+                LINEARIZABILITY | ISOLATION => "no operation found a write that had succeeded",
+                NEVER => "no program printed a line",
+                _ => "no run came to its end",
+            };
+            let has_last_round = self.clients.is_empty() || run.history.is_last_round_over;
+            let is_reached = known.judgement != Judgement::NotJudged
+                && (known.property != RECOVERY || has_last_round);
+            let name = known.property;
+            evidence.goal(
+                name.to_owned(),
+                is_reached,
+                format!("`{name}` was never checked: {needs}"),
+            );
+        }
+        for pattern in &self.sometimes {
+            let is_reached = run.printed.iter().any(|(_, line)| pattern.is_match(&line.text));
+            let text = pattern.as_str();
+            evidence.goal(
+                format!("sometimes {text:?}"),
+                is_reached,
+                format!("no program printed a line that matches {text:?}"),
+            );
+        }
+        run.assertions.add_to(&mut evidence);
+
+        for first in seen.declined.values().take(1) {
+            evidence.doubt("a declined call failed", first.clone(), "What it does was not tested");
+        }
+        if let Some(line) = &seen.first_printed_panic {
+            evidence.doubt(
+                "a program printed a panic",
+                line.clone(),
+                "A pattern in `never` makes that a failure",
+            );
+        }
+        evidence
+    }
+}

@@ -1,0 +1,65 @@
+//! Writes what a run has left: its history, and the log and the disk of each machine.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::{self, Seek as _, SeekFrom, Write as _};
+use std::path::{Component, Path, PathBuf};
+
+use sim_core::id::NodeId;
+
+use crate::System;
+use crate::disk::{ALL_BYTES, DIRECTORY, Disk};
+
+/// It must follow that run.
+pub(super) fn write(system: &System, folder: &Path) -> io::Result<()> {
+    let run = system.run();
+    fs::create_dir_all(folder)?;
+    if !run.history.operations.is_empty() {
+        fs::write(folder.join("history.jsonl"), run.history.text(|_| true).0)?;
+    }
+
+    let mut logs = BTreeMap::from_iter(system.hosts().map(|host| (host, String::new())));
+    for (at, line) in &run.printed {
+        let log = logs.entry(NodeId(line.node as u32)).or_default();
+        *log += &format!("{:9.4}  {}\n", at.as_millis_f64() / 1e3, line.text);
+    }
+    for (host, log) in logs {
+        fs::write(folder.join(format!("{}.log", system.label(host))), log)?;
+    }
+
+    for (node, disk) in run.disks.iter().filter(|(node, _)| system.is_node(**node)) {
+        write_disk(disk, &folder.join(system.label(*node)))?;
+    }
+    Ok(())
+}
+
+/// The working directory becomes `work`, and all else stands below `root`.
+fn place(name: &Path) -> PathBuf {
+    let parts = name.components().filter(|part| matches!(part, Component::Normal(_)));
+    Path::new(if name.has_root() { "root" } else { "work" }).join(PathBuf::from_iter(parts))
+}
+
+/// A symbolic link becomes a file with its target, so that nothing here leads to another file of the real machine.
+fn write_disk(disk: &Disk, folder: &Path) -> io::Result<()> {
+    for (name, inode) in disk.image.all_names() {
+        let path = folder.join(place(name));
+        if inode == DIRECTORY {
+            fs::create_dir_all(&path)?;
+            continue;
+        }
+
+        fs::create_dir_all(path.parent().expect("it is within the folder"))?;
+        let mut file = fs::File::create(&path)?;
+        if let Some(target) = disk.link_targets.get(&inode) {
+            writeln!(file, "a symbolic link to {}", target.display())?;
+            continue;
+        }
+        let contents = disk.image.contents(inode);
+        for part in contents.stored(ALL_BYTES) {
+            file.seek(SeekFrom::Start(part.start))?;
+            file.write_all(&contents.read(part.start, (part.end - part.start) as usize))?;
+        }
+        file.set_len(contents.length())?;
+    }
+    Ok(())
+}

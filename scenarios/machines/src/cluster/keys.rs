@@ -1,0 +1,209 @@
+//! The keys of a file of machines.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use sim_core::time::Duration;
+use sim_core::transactions::Isolation;
+
+use super::words::{Command, Scalar};
+use crate::config::{FileSystem, Tearing};
+
+const CAVEAT: &str = "Computing takes no time, so boots and recoveries are too short.";
+
+/// Settings of machines that execute real programs.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+#[schemars(extend("x-hosted" = true, "x-caveat" = CAVEAT, "x-features" = [{ "routing": "random" }]))]
+pub(super) struct Keys {
+    /// The machines, in groups that execute the same command.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) machine: Vec<Group>,
+    /// The program that makes the operations.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) client: Option<Client>,
+    /// Values for `{{name}}` in commands, variables and files.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) vars: BTreeMap<String, Scalar>,
+    /// How `synod test` searches.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) search: Option<Search>,
+    /// About the longest timeout of the programs. Runs and faults last a few times as long.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) timescale: Duration,
+    /// Time before the first operation and the first drawn fault.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) start_up: Duration,
+    /// Which host each operation names.
+    pub(super) routing: Routing,
+    /// Whether each host that the clients ask must serve them; false for followers that reject, and for standbys.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) all_serve: bool,
+    /// Regular expressions that no printed line may match.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) never: Vec<String>,
+    /// Regular expressions that some printed line of some run must match.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) sometimes: Vec<String>,
+    /// System calls that get an error where they cannot be simulated, and do not fail the run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) decline: Vec<String>,
+    /// Date at which a run starts, in seconds since 1970; by default in September 2001.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) unix_time: Option<u32>,
+    /// Processor time that a program may use between two system calls.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) work_limit: Duration,
+    /// Which guarantees the file system gives beyond those of POSIX.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) file_system: FileSystem,
+    /// What a power failure keeps of unsynced writes.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) tearing: Tearing,
+    /// Whether a power failure loses all that it may, and not a drawn part of that.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) loses_all: bool,
+    /// Whether the pages that a failed sync has dropped can still be read after a restart of the process.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) stale_pages: bool,
+    /// Whether a single small write to a connection may arrive in parts.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) split_writes: bool,
+    /// Working directory of the programs, relative to the scenario.
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) folder: PathBuf,
+    /// Digests of the files that the commands name; Synod writes them.
+    #[schemars(extend("x-drawn" = false))]
+    files: BTreeMap<String, String>,
+}
+
+impl Default for Keys {
+    fn default() -> Self {
+        Self {
+            machine: Vec::new(),
+            client: None,
+            vars: BTreeMap::new(),
+            search: None,
+            timescale: Duration::from_secs(1),
+            start_up: Duration::from_secs(1),
+            routing: Routing::Failover,
+            all_serve: true,
+            never: Vec::new(),
+            sometimes: Vec::new(),
+            decline: Vec::new(),
+            unix_time: None,
+            work_limit: Duration::from_secs(20),
+            file_system: FileSystem::Posix,
+            tearing: Tearing::Sectors,
+            loses_all: false,
+            stale_pages: false,
+            split_writes: true,
+            folder: PathBuf::from("."),
+            files: BTreeMap::new(),
+        }
+    }
+}
+
+/// Machines that execute the same command.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "MachineGroup")]
+pub(super) struct Group {
+    /// Host name; with `count`, the number of each machine follows it.
+    pub(super) name: String,
+    /// Number of machines.
+    pub(super) count: Option<u32>,
+    /// What runs at each boot, and after each kill.
+    pub(super) command: Command,
+    /// What runs once and without faults, to prepare the disk.
+    pub(super) prepare: Option<Command>,
+    /// User of both commands; by default root.
+    pub(super) user: Option<String>,
+    /// Variables of the environment. None is inherited.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) env: BTreeMap<String, Scalar>,
+    /// Files on the new disk, each with its text.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) files: BTreeMap<String, String>,
+    /// Empty directories on the new disk. They hide real ones.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) directories: Vec<String>,
+    /// Memory of each machine, such as `512MiB`; by default 8 GiB.
+    #[serde(default, deserialize_with = "sim_core::bytes::size")]
+    #[schemars(schema_with = "sim_core::bytes::schema")]
+    pub(super) memory: Option<u64>,
+    /// Whether the command may exit with success.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) may_exit: bool,
+}
+
+/// The clients. Each reads one operation a line, and prints one answer.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "MachineClient")]
+pub(super) struct Client {
+    /// What each client runs.
+    pub(super) command: Command,
+    /// Which operations it gets, and what must hold.
+    pub(super) workload: Workload,
+    /// Number of clients; by default 3.
+    pub(super) count: Option<u32>,
+    /// Name of the machines that it asks. It is needed if there are several groups.
+    pub(super) asks: Option<String>,
+    /// Whether the first operation of a run is `setup`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) setup: bool,
+    /// Number of keys of the workloads `keys` and `append`; by default 5.
+    pub(super) keys: Option<u32>,
+    /// Level that the transactions of `append` promise; by default `strict-serializable`.
+    pub(super) isolation: Option<Isolation>,
+    /// Variables of the environment. None is inherited.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) env: BTreeMap<String, Scalar>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "MachineWorkload")]
+pub(super) enum Workload {
+    /// Reads and writes of one key, which must be linearizable.
+    Register,
+    /// The same for several keys.
+    Keys,
+    /// Values are added, and all must be there after the last fault.
+    Set,
+    /// Values are enqueued, and must come out once and in order after the last fault.
+    Queue,
+    /// Transactions read lists and append to them.
+    Append,
+    /// The client chooses what it does, and checks it with assertions.
+    Own,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Routing {
+    /// A client keeps to one host, and goes on to the next when an operation fails.
+    Failover,
+    /// Each operation draws its host.
+    Random,
+}
+
+/// The search of `synod test`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "MachineSearch")]
+pub(super) struct Search {
+    /// Number of runs; by default 100.
+    runs: Option<u64>,
+    /// Kinds of fault that are drawn, such as `["crash", "partition"]`.
+    faults: Option<Vec<String>>,
+    /// The search goes on past each failure that has one of these texts in its message or its story.
+    known: Option<Vec<String>>,
+}

@@ -1,0 +1,435 @@
+//! A cluster as the commands of `synod` see it: an entry of the registry, and a simulation.
+//!
+//! Each run has a [`System`] of its own, so runs share nothing, and any thread can make one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::{Arc, Mutex};
+
+use schemars::JsonSchema as _;
+use serde_json::{Value as Json, json};
+use sim_core::digest::Digest;
+use sim_core::durability::NO_LOST_WRITE;
+use sim_core::edition::Edition;
+use sim_core::fault::When;
+use sim_core::harm::{Count, Harm};
+use sim_core::id::NodeId;
+use sim_core::machine::{Evidence, Judge, Programs};
+use sim_core::meaning::{Column, Described};
+use sim_core::outcome::{Judgement, Measure, Metrics, Outcome, Verdict};
+use sim_core::protocol::{Contract, Premises};
+use sim_core::settings::{ConfigError, Field, Origin, Settings, SettingsError, Value};
+use sim_core::setup::Setup;
+use sim_core::simulation::{Entry, Simulation};
+use sim_core::time::Duration;
+use sim_core::trace::{StepSink, Struck, Trace};
+use sim_core::workload::{GivenOperation, Workload};
+
+use super::assertions::ASSERTIONS;
+use super::history::{ISOLATION, JUDGE, LINEARIZABILITY};
+use super::keys::Keys;
+use super::patterns::NEVER;
+use super::{Cluster, export};
+use crate::duties::RECOVERY;
+use crate::invariant::NO_PANIC;
+use crate::protocol::DISK;
+use crate::{Hosted, System, lock, real_files, runtime, strictness};
+
+/// An event with its system calls takes about so many times as long as an event of Raft.
+const SLOWNESS: u64 = 300;
+
+const PLAIN: Entry = Entry::of::<Hosted>();
+
+static ENTRY: Entry = Entry {
+    name: "machines",
+    summary: "real programs on simulated machines",
+    problem: "operations",
+    problem_summary: "the operations of clients that are programs",
+    properties: &[LINEARIZABILITY, ISOLATION, NO_LOST_WRITE, NEVER, ASSERTIONS, NO_PANIC, RECOVERY],
+    marks: &[DISK],
+    keys: |generator| {
+        let [_, load] = (PLAIN.keys)(generator);
+        [Keys::json_schema(generator), load]
+    },
+    build,
+    ..PLAIN
+};
+
+const COLUMNS: [Column; 3] =
+    [Column::OF_SERVICES[0], Column::OF_SERVICES[1], Column::OF_SERVICES[2]];
+
+const LOST_WRITES: &[Harm] = &[Harm::new(
+    "lost writes",
+    Count::Sizes(&[Described::LOST_WRITES.metric.name, Described::LOST_SPAN.metric.name]),
+    "{} acknowledged writes ({}) were lost",
+)
+.excluded_by(&[NO_LOST_WRITE])];
+
+/// Whether the command of this process is one that executes programs.
+static IS_ADMITTED: AtomicBool = AtomicBool::new(false);
+
+/// For each cluster that has met a limit of the real machine, which one. Its further runs would be as slow, and not repeat.
+static GIVEN_UP: Mutex<BTreeMap<u64, String>> = Mutex::new(BTreeMap::new());
+
+/// The protocol of a file of machines. `judge` checks its histories.
+pub fn entry(judge: Judge) -> &'static Entry {
+    JUDGE.get_or_init(|| judge);
+
+    // The threads of a program's tracer have no caller that a panic could reach.
+    let usual = std::panic::take_hook();
+    std::panic::set_hook(Box::new(move |info| {
+        if crate::end_by_panic(format!("has met an internal error of Synod: {info}")).is_some() {
+            usual(info);
+        }
+    }));
+    &ENTRY
+}
+
+fn settings(json: &Json) -> Settings {
+    let value = match json {
+        Json::Bool(truth) => Value::Bool(*truth),
+        Json::Number(number) => Value::Integer(number.as_i64().expect("it is a node")),
+        Json::String(text) => Value::Text(text.clone()),
+        Json::Array(items) => Value::List(items.iter().map(settings).collect()),
+        Json::Object(fields) => {
+            let field = |value| Field { key: Origin(0), settings: settings(value) };
+            Value::Table(fields.iter().map(|(key, value)| (key.clone(), field(value))).collect())
+        }
+        Json::Null => unreachable!("each key has a value"),
+    };
+    Settings { value, origin: Origin(0) }
+}
+
+fn build(
+    protocol: &Settings,
+    workload: &Settings,
+    setup: Setup,
+) -> Result<Box<dyn Simulation>, SettingsError> {
+    let keys: Keys = protocol.read().map_err(|error| error.under("protocol"))?;
+    let clients = workload.get("clients").and_then(|count| count.read().ok()).unwrap_or(1);
+    let cluster = Arc::new(Cluster::new(&keys, clients));
+
+    let may_exit = cluster.hosts.iter().enumerate().filter(|(_, host)| host.may_exit);
+    let config = json!({
+        "tearing": keys.tearing,
+        "file_system": keys.file_system,
+        "loses_all": keys.loses_all,
+        "stale_pages": keys.stale_pages,
+        "split_writes": keys.split_writes,
+        "start_up": keys.start_up,
+        "all_serve": keys.all_serve,
+        "may_exit": Vec::from_iter(may_exit.map(|(node, _)| node)),
+    });
+    let inner =
+        Arc::new(cluster.system()).enter(|| (PLAIN.build)(&settings(&config), workload, setup))?;
+    Ok(Box::new(Machines {
+        inner,
+        cluster,
+        last_evidence: Mutex::default(),
+        files_read: Mutex::default(),
+    }))
+}
+
+struct Machines {
+    inner: Box<dyn Simulation>,
+    cluster: Arc<Cluster>,
+    last_evidence: Mutex<Evidence>,
+    files_read: Mutex<BTreeSet<String>>,
+}
+
+impl Machines {
+    /// Asks the kernel something that needs no run.
+    fn ask<T>(&self, question: impl FnOnce(&dyn Simulation) -> T) -> T {
+        Arc::new(self.cluster.system()).enter(|| question(&*self.inner))
+    }
+
+    /// The same for all cases of a search.
+    fn identity(&self) -> u64 {
+        let Keys { machine, client, vars, folder, work_limit, .. } = &self.cluster.keys;
+        Digest::of(&json!([machine, client, vars, folder, work_limit]).to_string())
+    }
+
+    fn end_of_load(&self) -> Duration {
+        let load = self.inner.workload();
+        let counted = load
+            .rate
+            .zip(load.requests)
+            .map(|(rate, count)| load.start + rate.interval(1) * count.into());
+        let given = load.operations.iter().map(|operation| operation.at).max();
+        given.or(load.until.into_iter().chain(counted).min()).unwrap_or_default()
+    }
+
+    /// That of a run.
+    fn system(&self, has_logs: bool) -> Result<Arc<System>, String> {
+        if !IS_ADMITTED.load(Relaxed) {
+            return Err("this command does not execute programs".to_owned());
+        }
+        if let Some(reason) = lock(&GIVEN_UP).get(&self.identity()) {
+            return Err(reason.clone());
+        }
+
+        let (mut system, faults) = (self.cluster.system(), &self.inner.setup().faults);
+        for node in (0..self.cluster.hosts.len() as u32).map(NodeId) {
+            if let Some(prepared) = self.cluster.prepared(node).transpose()? {
+                system.prepared.insert(node, prepared);
+            }
+        }
+        system.has_logs = has_logs.into();
+        system.end_of_load = self.end_of_load();
+        // A fault that waits for a disk event would take a read for one.
+        system.tells_of_reads = faults.iter().all(|spec| matches!(spec.when, When::At(_)));
+        Ok(Arc::new(system))
+    }
+
+    /// Makes a run. Also returns its system, which has what the run has left.
+    fn around<T: Default>(
+        &self,
+        (seed, has_logs): (u64, bool),
+        run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
+    ) -> (Outcome, T, Option<Arc<System>>) {
+        let system = match self.system(has_logs) {
+            Ok(system) => system,
+            Err(reason) => return (Outcome::panicked(seed, reason), T::default(), None),
+        };
+        let (mut outcome, more) = system.enter(|| run(&*self.inner));
+        self.amend(&mut outcome, &system);
+
+        lock(&self.files_read).extend(files_of(&system));
+        if let Some(reason) = system.seen().fatal.clone() {
+            lock(&GIVEN_UP).entry(self.identity()).or_insert(reason);
+        }
+        (outcome, more, Some(system))
+    }
+
+    fn made<T: Default>(
+        &self,
+        how: (u64, bool),
+        run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
+    ) -> (Outcome, T) {
+        let (outcome, more, _) = self.around(how, run);
+        (outcome, more)
+    }
+
+    /// Adds what the kernel cannot know.
+    fn amend(&self, outcome: &mut Outcome, system: &System) {
+        // The search takes each mark for a disk event.
+        outcome.marks.retain(|(name, _)| *name == DISK.name);
+
+        // Most programs have no assertions.
+        outcome
+            .properties
+            .retain(|it| it.property != ASSERTIONS || it.judgement != Judgement::NotJudged);
+
+        let run = system.run();
+        if let Some(lost) = &run.history.lost {
+            let times = lost.values();
+            let span = times.clone().max().zip(times.min()).map(|(last, first)| last.since(*first));
+            // Even one lost write misses a limit of 0.
+            let millis = span.map_or(0.0, |span| span.as_millis_f64().max(0.001));
+            for (own, value) in
+                [(Described::LOST_WRITES, lost.len() as f64), (Described::LOST_SPAN, millis)]
+            {
+                let gauge = outcome.gauges.iter_mut().find(|(metric, _)| **metric == own.metric);
+                gauge.into_iter().for_each(|(_, measure)| *measure = Measure::Value(value));
+            }
+        }
+        // The client of the kernel then only sets the length of the run.
+        if self.cluster.clients.is_empty() {
+            (outcome.metrics, outcome.latencies, outcome.requests) =
+                (Metrics::default(), Vec::new(), Vec::new());
+            outcome.gauges.iter_mut().for_each(|(_, measure)| *measure = Measure::None);
+        }
+
+        let is_unjudged = |name: &str| {
+            outcome
+                .properties
+                .iter()
+                .any(|it| it.property == name && it.judgement == Judgement::NotJudged)
+        };
+        let lacks_last_round = !self.cluster.clients.is_empty() && !run.history.is_last_round_over;
+        let (verdict, reason) = match (outcome.verdict, outcome.first_violation()) {
+            (Verdict::Unsafe, Some(end)) if end.property == NO_PANIC => {
+                (Verdict::Panicked, end.witness.lines().next().unwrap_or_default().to_owned())
+            }
+            (Verdict::Pass, _) if lacks_last_round => {
+                (Verdict::Inconclusive, "short_horizon".to_owned())
+            }
+            (Verdict::Pass, _)
+                if [LINEARIZABILITY, ISOLATION, NO_LOST_WRITE].into_iter().any(is_unjudged) =>
+            {
+                (Verdict::Inconclusive, "nothing_due".to_owned())
+            }
+            _ => return,
+        };
+        (outcome.verdict, outcome.reason) = (verdict, reason);
+        outcome.fingerprint = outcome.fingerprints[verdict as usize];
+    }
+}
+
+fn files_of(system: &System) -> BTreeSet<String> {
+    let mut names = system.seen().real_files.names();
+    for prepared in system.prepared.values() {
+        names.extend(prepared.real_files.iter().cloned());
+    }
+    names
+}
+
+impl Programs for Machines {
+    fn hosts(&self) -> Vec<String> {
+        self.cluster.hosts.iter().map(|host| host.name.clone()).collect()
+    }
+
+    fn admit(&self) -> Result<(), String> {
+        IS_ADMITTED.store(true, Relaxed);
+        for host in &self.cluster.hosts {
+            for program in host.prepare.iter().chain([&host.program]) {
+                runtime::check(program).map_err(|reason| format!("{} {reason}", host.name))?;
+            }
+        }
+        if let Some(program) = self.cluster.clients.first() {
+            runtime::check(program).map_err(|reason| format!("the client {reason}"))?;
+        }
+        self.system(false).map(drop)
+    }
+
+    fn last_evidence(&self) -> Evidence {
+        lock(&self.last_evidence).clone()
+    }
+
+    fn diagnose(&self, seed: u64) -> Vec<String> {
+        let (outcome, (), Some(system)) = self.around((seed, true), |inner| (inner.run(seed), ()))
+        else {
+            return Vec::new();
+        };
+        let run_again = || {
+            let mut again = self.inner.run(seed);
+            self.amend(&mut again, &system);
+            (again.verdict > Verdict::Inconclusive).then_some(again.reason)
+        };
+
+        let stall = outcome.first_violation().filter(|_| outcome.verdict == Verdict::Stalled);
+        system.enter(|| {
+            let mut lines = stall.map(|it| System::idle_connections(it.at)).unwrap_or_default();
+            let notes = system.notes_of_failure();
+            lines.extend(
+                strictness::explain(&outcome.reason, &run_again).map(|text| format!("\n{text}")),
+            );
+            lines.extend((!notes.is_empty()).then_some(notes));
+            lines
+        })
+    }
+
+    fn export(&self, seed: u64, folder: &Path) -> std::io::Result<()> {
+        let (_, (), system) = self.around((seed, false), |inner| (inner.run(seed), ()));
+        system.map_or(Ok(()), |system| export::write(&system, folder))
+    }
+
+    fn files_read(&self) -> BTreeSet<String> {
+        lock(&self.files_read).clone()
+    }
+
+    fn digest(&self, name: &str) -> Option<String> {
+        real_files::digest(&self.cluster.keys.folder.join(name)).ok()
+    }
+}
+
+impl Simulation for Machines {
+    fn run(&self, seed: u64) -> Outcome {
+        self.made((seed, false), |inner| (inner.run(seed), ())).0
+    }
+
+    fn run_counted(&self, seed: u64) -> (Outcome, u64) {
+        let (outcome, events, system) = self.around((seed, false), |inner| inner.run_counted(seed));
+        if let Some(system) = system {
+            let mut evidence = self.cluster.evidence(&system, &outcome);
+            evidence.real_files = files_of(&system);
+            *lock(&self.last_evidence) = evidence;
+        }
+        (outcome, events)
+    }
+
+    fn trace(&self, seed: u64) -> (Outcome, Trace) {
+        self.made((seed, true), |inner| inner.trace(seed))
+    }
+
+    fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
+        self.made((seed, true), |inner| inner.stream(seed, sink))
+    }
+
+    fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
+        self.made((seed, false), |inner| inner.run_with_contents(seed))
+    }
+
+    fn operations(&self, seed: u64) -> Vec<GivenOperation> {
+        self.system(false)
+            .map(|system| system.enter(|| self.inner.operations(seed)))
+            .unwrap_or_default()
+    }
+
+    fn programs(&self) -> Option<&dyn Programs> {
+        Some(self)
+    }
+
+    fn is_repeatable(&self) -> bool {
+        IS_ADMITTED.load(Relaxed)
+    }
+
+    fn slowness(&self) -> u64 {
+        SLOWNESS
+    }
+
+    fn config(&self) -> &dyn erased_serde::Serialize {
+        &self.cluster.keys
+    }
+
+    fn workload(&self) -> &Workload {
+        self.inner.workload()
+    }
+
+    fn load(&self) -> &dyn erased_serde::Serialize {
+        self.inner.load()
+    }
+
+    fn contract(&self) -> Contract {
+        self.ask(|inner| inner.contract())
+    }
+
+    fn premises(&self) -> Premises {
+        self.inner.premises()
+    }
+
+    fn setup(&self) -> &Setup {
+        self.inner.setup()
+    }
+
+    fn edition(&self) -> Edition {
+        self.inner.edition()
+    }
+
+    fn set_edition(&mut self, edition: Edition) {
+        self.inner.set_edition(edition);
+    }
+
+    fn columns(&self) -> &'static [Column] {
+        &COLUMNS
+    }
+
+    fn harms(&self) -> &'static [Harm] {
+        let is_read_back =
+            self.cluster.keys.client.as_ref().is_some_and(|it| it.workload.is_read_back());
+        if is_read_back { LOST_WRITES } else { &[] }
+    }
+
+    fn liveness(&self) -> Vec<&'static str> {
+        vec![RECOVERY]
+    }
+
+    fn config_errors(&self) -> Vec<ConfigError> {
+        if self.cluster.errors.is_empty() {
+            self.ask(|inner| inner.config_errors())
+        } else {
+            self.cluster.errors.clone()
+        }
+    }
+}

@@ -1,0 +1,262 @@
+//! The operations that a client gets, and the answers that it may give.
+
+use std::fmt;
+
+use serde_json::{Map, Value as Json, json};
+
+use super::keys::{Client, Workload};
+use crate::Op;
+
+const USUAL_KEYS: u32 = 5;
+
+/// The most steps of a transaction. Each appends a value of its own, in the last digit.
+const MOST_STEPS: u64 = 4;
+
+/// So much of a wrong answer is quoted.
+const QUOTED: usize = 300;
+
+/// One step of a transaction: a key, and the value that is appended to it. Without one, it is read.
+pub(super) type Step = (u32, Option<u64>);
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(super) enum Request {
+    Setup,
+    Read(u32),
+    Write(u32, u64),
+    Add(u64),
+    ReadAll,
+    Enqueue(u64),
+    Dequeue,
+    Transaction(Vec<Step>),
+    /// With a seed.
+    Run(u64),
+}
+
+#[derive(Clone, PartialEq, Debug)]
+pub(super) enum Answer {
+    /// With what it has found, for a request that finds something.
+    Ok(Json),
+    /// It certainly had no effect.
+    Fail(String),
+    /// It may have had one, or may still get one.
+    Info(String),
+}
+
+impl Client {
+    pub(super) fn key_count(&self) -> u32 {
+        if self.workload == Workload::Register { 1 } else { self.keys.unwrap_or(USUAL_KEYS) }
+    }
+
+    /// A request of the load. In the calm phase no key is written, since that would hide the loss of its value.
+    pub(super) fn draw(&self, op: &Op, is_calm: bool) -> Request {
+        let key = || op.below(self.key_count().into()) as u32;
+        match self.workload {
+            Workload::Register | Workload::Keys if is_calm || op.below(2) == 0 => {
+                Request::Read(key())
+            }
+            Workload::Append => {
+                let step = |place| (key(), (op.below(2) == 0).then_some(op.id() * 10 + place));
+                Request::Transaction((0..=op.below(MOST_STEPS)).map(step).collect())
+            }
+            _ => self.write(op),
+        }
+    }
+
+    /// A request that changes the state.
+    pub(super) fn write(&self, op: &Op) -> Request {
+        let key = op.below(self.key_count().into()) as u32;
+        match self.workload {
+            Workload::Register | Workload::Keys => Request::Write(key, op.id()),
+            Workload::Set => Request::Add(op.id()),
+            Workload::Queue => Request::Enqueue(op.id()),
+            Workload::Append => Request::Transaction(vec![(key, Some(op.id() * 10))]),
+            Workload::Own => Request::Run(op.below(1 << 31)),
+        }
+    }
+}
+
+fn key_name(key: u32) -> String {
+    format!("k{key}")
+}
+
+impl Request {
+    /// The fields that a client reads, which are those of Jepsen's histories.
+    pub(super) fn fields(&self) -> Map<String, Json> {
+        let step = |(key, value): &Step| {
+            json!([if value.is_some() { "append" } else { "r" }, key_name(*key), value])
+        };
+        let fields = match self {
+            Self::Setup => json!({ "f": "setup" }),
+            Self::Read(key) => json!({ "f": "read", "key": key_name(*key) }),
+            Self::Write(key, value) => {
+                json!({ "f": "write", "key": key_name(*key), "value": value })
+            }
+            Self::Add(value) => json!({ "f": "add", "value": value }),
+            Self::ReadAll => json!({ "f": "read" }),
+            Self::Enqueue(value) => json!({ "f": "enqueue", "value": value }),
+            Self::Dequeue => json!({ "f": "dequeue" }),
+            Self::Transaction(steps) => {
+                json!({ "f": "txn", "value": Vec::from_iter(steps.iter().map(step)) })
+            }
+            Self::Run(seed) => json!({ "f": "run", "seed": seed }),
+        };
+        let Json::Object(fields) = fields else { unreachable!("each is an object") };
+        fields
+    }
+
+    /// The values that it stores.
+    pub(super) fn written(&self) -> Vec<u64> {
+        match self {
+            Self::Write(_, value) | Self::Add(value) | Self::Enqueue(value) => vec![*value],
+            Self::Transaction(steps) => steps.iter().filter_map(|(_, value)| *value).collect(),
+            _ => Vec::new(),
+        }
+    }
+
+    /// The values that it has found, given the `value` of its answer.
+    pub(super) fn found(&self, value: &Json) -> Vec<u64> {
+        let numbers = |value: &Json| match value {
+            Json::Array(items) => items.iter().filter_map(Json::as_u64).collect(),
+            single => Vec::from_iter(single.as_u64()),
+        };
+        let Self::Transaction(steps) = self else { return numbers(value) };
+        let reads = steps.iter().enumerate().filter(|(_, (_, written))| written.is_none());
+        reads.flat_map(|(place, _)| numbers(&value[place][2])).collect()
+    }
+
+    /// Whether it can succeed where no write could.
+    pub(super) fn only_reads(&self) -> bool {
+        matches!(self, Self::Read(_) | Self::ReadAll | Self::Transaction(_))
+            && self.written().is_empty()
+    }
+
+    /// Reads the line with which a client has answered. An error says what was expected.
+    pub(super) fn answer(&self, line: &str) -> Result<Answer, String> {
+        let wrong = |expected: &str| {
+            let quote = String::from_iter(line.chars().take(QUOTED));
+            let more = if quote.len() < line.len() { "…" } else { "" };
+            format!("answered `{self}` with {quote}{more}, but {expected}")
+        };
+        let mut answer: Json = serde_json::from_str(line)
+            .map_err(|error| wrong(&format!("that is no JSON on one line: {error}")))?;
+        let error = || match answer.get("error") {
+            Some(Json::String(text)) => {
+                text.replace(char::is_control, " ").chars().take(QUOTED).collect()
+            }
+            None | Some(Json::Null) => "no reason given".to_owned(),
+            Some(other) => other.to_string().chars().take(QUOTED).collect(),
+        };
+
+        match answer.get("type").and_then(Json::as_str) {
+            Some("fail") => Ok(Answer::Fail(error())),
+            Some("info") => Ok(Answer::Info(error())),
+            Some("ok") => {
+                let value = answer.get_mut("value").map(Json::take);
+                self.result(value).map(Answer::Ok).map_err(wrong)
+            }
+            _ => Err(wrong(
+                "an answer has a \"type\", which is \"ok\", \"fail\" or \"info\". Other JSON belongs on standard error",
+            )),
+        }
+    }
+
+    /// What the history keeps of the `value` of a success.
+    fn result(&self, value: Option<Json>) -> Result<Json, &'static str> {
+        let is_list =
+            |value: &Json| value.as_array().is_some_and(|items| items.iter().all(Json::is_i64));
+        match self {
+            Self::Read(_) | Self::Dequeue => value
+                .filter(|value| value.is_null() || value.is_i64())
+                .ok_or("its \"value\" must be a whole number without quotes, or null if there is none"),
+            Self::ReadAll => value
+                .filter(is_list)
+                .ok_or("its \"value\" must be a list of whole numbers without quotes, such as [3, 5] or []"),
+            Self::Transaction(steps) => {
+                let (mut value, asked) = (value.unwrap_or_default(), self.fields()["value"].clone());
+                let is_right = |place: usize| {
+                    let (asked, found) = (&asked[place], &value[place]);
+                    let is_read = steps[place].1.is_none();
+                    found.as_array().is_some_and(|parts| parts.len() == 3)
+                        && (found[0] == asked[0] && found[1] == asked[1])
+                        && (found[2] == asked[2] || is_read && is_list(&found[2]))
+                };
+                if value.as_array().map(Vec::len) != Some(steps.len()) || !(0..steps.len()).all(is_right) {
+                    return Err("its \"value\" must be the steps, with a list of whole numbers in each read: [[\"r\", \"k1\", [3, 5]]]");
+                }
+                for place in 0..steps.len() {
+                    if value[place][2].is_null() {
+                        value[place][2] = json!([]);
+                    }
+                }
+                Ok(value)
+            }
+            _ => Ok(Json::Null),
+        }
+    }
+}
+
+impl fmt::Display for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Setup => f.write_str("setup"),
+            Self::Read(key) => write!(f, "read k{key}"),
+            Self::Write(key, value) => write!(f, "write k{key} = {value}"),
+            Self::Add(value) => write!(f, "add {value}"),
+            Self::ReadAll => f.write_str("read"),
+            Self::Enqueue(value) => write!(f, "enqueue {value}"),
+            Self::Dequeue => f.write_str("dequeue"),
+            Self::Transaction(steps) => {
+                let words = |(key, value): &Step| match value {
+                    Some(value) => format!("append {value} to k{key}"),
+                    None => format!("read k{key}"),
+                };
+                f.write_str(&Vec::from_iter(steps.iter().map(words)).join(", "))
+            }
+            Self::Run(seed) => write!(f, "run {seed}"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+    use serde_json::json;
+
+    use super::{Answer, Request};
+
+    #[test]
+    fn a_read_needs_a_value_of_its_form() {
+        let transaction = Request::Transaction(vec![(0, Some(10)), (1, None)]);
+        let steps = |read| json!([["append", "k0", 10], ["r", "k1", read]]);
+        for (request, right, wrong) in [
+            (Request::Read(0), json!(null), json!("7")),
+            (Request::Dequeue, json!(7), json!(7.5)),
+            (Request::ReadAll, json!([1, 2]), json!(null)),
+            (transaction.clone(), steps(json!([3])), steps(json!(["3"]))),
+            (transaction, steps(json!([])), json!([["r", "k1", []]])),
+        ] {
+            let answer =
+                |value| request.answer(&json!({ "type": "ok", "value": value }).to_string());
+            assert_eq!(answer(right.clone()), Ok(Answer::Ok(right)));
+            assert!(
+                answer(wrong).is_err() && request.answer(r#"{"type":"ok"}"#).is_err(),
+                "{request}"
+            );
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 256, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+
+        #[test]
+        fn no_line_panics(value in r#"([\[\],1]|"r"|"k0"|null|\{\}){0,12}"#, kind in "ok|fail|info|x") {
+            let line = format!(r#"{{"type":"{kind}","value":{value},"error":{value}}}"#);
+            for request in [Request::Read(0), Request::ReadAll, Request::Transaction(vec![(0, None)])] {
+                if let Ok(Answer::Ok(found)) = request.answer(&line) {
+                    prop_assert!(request.found(&found).iter().all(|number| number % 10 == 1));
+                }
+            }
+        }
+    }
+}

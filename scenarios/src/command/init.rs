@@ -1,0 +1,60 @@
+//! `synod init`: writes a small working test of real programs.
+
+use std::fs;
+use std::io::Read as _;
+use std::path::{Path, PathBuf};
+
+use crate::base::diagnostic::quoted;
+use crate::base::error::Error;
+use crate::base::registry::program;
+use crate::base::terminal::{Terminal, Volume};
+
+const SCENARIO: &str = "cluster.toml";
+
+const FILES: [(&str, &str); 3] = [
+    (SCENARIO, include_str!("init/cluster.toml")),
+    ("server.py", include_str!("init/server.py")),
+    ("client.py", include_str!("init/client.py")),
+];
+
+/// Writes all of the files, or none.
+pub(crate) fn init(folder: &Path) -> Result<u8, Error> {
+    if let Some((name, _)) =
+        FILES.iter().find(|(name, _)| folder.join(name).symlink_metadata().is_ok())
+    {
+        let message =
+            format!("{} exists already; nothing was written", folder.join(name).display());
+        return Err(Error::Usage { message, next: "synod init NEW-FOLDER".to_owned() });
+    }
+    fs::create_dir_all(Path::new(".").join(folder)).map_err(Error::io("create", folder))?;
+
+    let mut terminal = Terminal::new(Volume::Normal);
+    for (name, text) in FILES {
+        let text = match interpreter().filter(|_| name == SCENARIO) {
+            Some(path) => text.replace("\"python3 ", &format!("\"{} ", path.display())),
+            None => text.to_owned(),
+        };
+        let file = folder.join(name);
+        fs::write(&file, text).map_err(Error::io("write", &file))?;
+        terminal.exact(&format!("wrote    {}", file.display()))?;
+    }
+    let scenario = quoted(&folder.join(SCENARIO).to_string_lossy());
+    terminal.exact(&format!("next     {} test {scenario}", program())).map(|()| 0)
+}
+
+/// The path of Python, if the name `python3` leads to a wrapper such as that of pyenv, which needs child processes.
+fn interpreter() -> Option<PathBuf> {
+    let is_script = |path: &PathBuf| {
+        let mut start = [0; 2];
+        fs::File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok()
+            && start == *b"#!"
+    };
+    let is_plain = |path: &PathBuf| path.to_str().is_some_and(|text| quoted(text) == text);
+
+    let folders = std::env::var_os("PATH")?;
+    let mut found = std::env::split_paths(&folders)
+        .map(|folder| folder.join("python3"))
+        .filter(|it| it.is_file());
+    found.next().filter(is_script)?;
+    found.find(|path| !is_script(path) && is_plain(path))
+}

@@ -1,0 +1,176 @@
+//! Scenarios that list machines: how their keys become a protocol, and what follows from them.
+//!
+//! Only the program `synod` has that protocol. It [installs](install) it, so this library names no tracer.
+
+use std::sync::OnceLock;
+
+use serde_json::json;
+use sim_core::id::NodeId;
+use sim_core::settings::{Origin, Settings, Value};
+use sim_core::setup::Setup;
+use sim_core::simulation::Entry;
+use sim_core::time::Duration;
+
+use super::defaults::NEWEST;
+use super::variant;
+use crate::base::diagnostic::{Diagnostic, clean};
+use crate::base::document::{items, merge, splice, table, take, text_of, word};
+use crate::base::values::settings_at;
+use crate::team::names::{self, Names};
+
+/// The `kind` of their protocol.
+pub(crate) const MACHINES: &str = "machines";
+
+/// The keys that such a file has at its top, and that belong to its protocol.
+pub(crate) const KEYS: [&str; 18] = [
+    "machine",
+    "client",
+    "vars",
+    "search",
+    "timescale",
+    "start_up",
+    "routing",
+    "all_serve",
+    "never",
+    "sometimes",
+    "decline",
+    "unix_time",
+    "work_limit",
+    "file_system",
+    "tearing",
+    "loses_all",
+    "stale_pages",
+    "split_writes",
+];
+
+/// The seeds of a sweep. Each run starts processes.
+const SEEDS: &str = "0..20";
+
+const CLIENTS: u32 = 3;
+
+/// The timescales that anything due may take after the last fault, and those that a run keeps for its last round.
+const PATIENCE: u64 = 20;
+const LAST_ROUND: u64 = 4;
+
+static INSTALLED: OnceLock<&'static Entry> = OnceLock::new();
+
+/// Lets scenarios of this program list machines.
+pub fn install(entry: &'static Entry) {
+    INSTALLED.get_or_init(|| entry);
+}
+
+pub(crate) fn entry() -> Option<&'static Entry> {
+    INSTALLED.get().copied()
+}
+
+pub(crate) fn is_listed_in(root: &Settings) -> bool {
+    match root.get("protocol") {
+        Some(protocol) => protocol.get("kind").and_then(text_of) == Some(MACHINES),
+        None => root.get("machine").is_some(),
+    }
+}
+
+/// Moves those keys into `[protocol]`, over the ones that it has inherited.
+pub(super) fn lift(root: &mut Settings) {
+    if !is_listed_in(root) {
+        return;
+    }
+    let (own, _) = root.split(&KEYS);
+    for key in KEYS {
+        take(root, key);
+    }
+
+    let origin = own.field("machine").map_or(root.origin, |field| field.key);
+    let inherited = take(root, "protocol").map(|field| field.settings);
+    let protocol =
+        merge(inherited.unwrap_or_else(|| table(origin, [("kind", word(MACHINES, origin))])), own);
+    _ = splice(root, "protocol", origin, protocol);
+    set_default(root, "defaults", &json!(NEWEST));
+}
+
+/// The seeds of a scenario that names none.
+pub(super) fn choose_seeds(root: &mut Settings) {
+    if is_listed_in(root) {
+        set_default(root, "sweep.seeds", &json!(SEEDS));
+    }
+}
+
+fn set_default(root: &mut Settings, path: &str, value: &serde_json::Value) {
+    if root.at(path).is_none() {
+        _ = splice(root, path, Origin(0), settings_at(value, Origin(0)));
+    }
+}
+
+/// The words of all commands, of which some may name files.
+pub(super) fn words_of(protocol: &Settings) -> Vec<String> {
+    let machines = protocol.get("machine").map(items).unwrap_or_default();
+    let mut words = Vec::new();
+    for table in machines.iter().chain(protocol.get("client")) {
+        for command in ["command", "prepare"].iter().filter_map(|key| table.get(key)) {
+            words
+                .extend(text_of(command).unwrap_or_default().split_whitespace().map(str::to_owned));
+            words.extend(items(command).iter().filter_map(text_of).map(str::to_owned));
+        }
+    }
+    words
+}
+
+/// Sets what follows from the machines of a point, and returns their names. What is wrong with them is told when the point
+/// is built.
+pub(super) fn complete(root: &mut Settings, entry: &Entry, errors: &mut Vec<Diagnostic>) -> Names {
+    let Some(protocol) = root.get("protocol") else { return Names::default() };
+    let origin = protocol.get("machine").unwrap_or(protocol).origin;
+    let setup = Setup::new(1, Duration::LONGEST);
+    let trial = (entry.build)(&variant::config(protocol, entry), &Settings::empty(), setup).ok();
+    let hosts = trial.as_ref().and_then(|it| Some(it.programs()?.hosts())).unwrap_or_default();
+
+    let nodes = hosts.len().max(1);
+    match root.at("protocol.nodes") {
+        Some(own) if !hosts.is_empty() && own.read().ok() != Some(nodes) => {
+            let error =
+                Diagnostic::new("E0302", format!("the file lists {nodes} machines"), own.origin);
+            errors.push(error.label("remove this, and change the `count` of a [[machine]]"));
+        }
+        _ => _ = splice(root, "protocol.nodes", origin, settings_at(&json!(nodes), origin)),
+    }
+    let Some(trial) = trial else { return Names::default() };
+
+    let config = json!(trial.config());
+    let timescale: Duration =
+        serde_json::from_value(config["timescale"].clone()).expect("it has a default");
+    let clients = match root.at("protocol.client") {
+        Some(client) => {
+            client.get("count").cloned().unwrap_or(settings_at(&json!(CLIENTS), client.origin))
+        }
+        None => Settings { value: Value::Integer(1), origin },
+    };
+    if root.at("workload.clients").is_none() {
+        _ = splice(root, "workload.clients", clients.origin, clients);
+    }
+    set_default(root, "workload.timeout", &json!(timescale));
+    set_default(root, "linger", &json!(timescale));
+    set_default(root, "patience", &json!(timescale * PATIENCE));
+    end_load_in_time(root, timescale);
+
+    for (node, host) in hosts.iter().enumerate() {
+        if let Some(flaw) = names::flaw(host).filter(|_| *host != NodeId(node as u32).to_string()) {
+            let title = format!("a machine cannot be called `{}`", clean(host));
+            errors.push(Diagnostic::new("E0302", title, origin).label(flaw));
+        }
+    }
+    let names = Names::of(&hosts, entry);
+    crate::team::name_machines(root, &names, errors);
+    names
+}
+
+/// Leaves time for the last round in a run whose length is given.
+fn end_load_in_time(root: &mut Settings, timescale: Duration) {
+    let horizon = root.get("horizon").filter(|it| it.origin != Origin(0));
+    let is_open = ["until", "requests", "operations"]
+        .iter()
+        .all(|key| root.at(&format!("workload.{key}")).is_none());
+    if let Some(horizon) = horizon.and_then(|it| it.read::<Duration>().ok()).filter(|_| is_open) {
+        let rest = (timescale * LAST_ROUND).min(Duration::from_nanos(horizon.as_nanos() / 2));
+        set_default(root, "workload.until", &json!(horizon.saturating_sub(rest)));
+    }
+}

@@ -1,0 +1,321 @@
+//! The search of `synod test` for a file of machines, and what it tells.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+use serde_json::json;
+use sim_core::machine::{Evidence, Programs};
+use sim_core::outcome::Verdict;
+
+use super::story::{self, Style};
+use super::{Counterexample, Found, Task, run_on, summary};
+use crate::base::diagnostic::{clean, nearest, quoted};
+use crate::base::error::Error;
+use crate::base::registry::program;
+use crate::base::seeds::Seeds;
+use crate::base::stopwatch::Stopwatch;
+use crate::debug::policy::Policy;
+use crate::findings::evaluate::{Answer, verdict_code, worst};
+use crate::findings::status::Status;
+use crate::load::draft::provenance::Provenance;
+use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::output::suite::{Case, Suite};
+use crate::runs::plan::Plan;
+
+/// The ending of the folder that has the kept cases of a file.
+pub(crate) const KEPT: &str = "synod";
+
+const RUNS: u64 = 100;
+
+/// It marks the folder of a failure, which the next failure replaces.
+const STORY: &str = "story.txt";
+
+const CAUSES: &str = "A program differs between runs if a real file or folder that it reads has changed, if it uses the \
+processor's entropy (`rdrand`), or if it counts the rounds of a loop that waits for another thread.";
+
+/// What the command line asks of a search.
+pub(crate) struct Options<'a> {
+    /// The numbers of the cases, in place of those of the file.
+    pub(crate) seeds: Option<&'a Seeds>,
+    pub(crate) is_quick: bool,
+    pub(crate) is_quiet: bool,
+    /// Where the folder of a failure goes.
+    pub(crate) out: &'a Path,
+    pub(crate) interrupted: &'a AtomicBool,
+}
+
+/// What a search has found.
+pub(crate) struct Searched {
+    pub(crate) suite: Suite,
+    /// The same for people.
+    pub(crate) text: String,
+    pub(crate) warnings: Vec<String>,
+}
+
+/// Whether `test` searches this scenario. A case that a search or a sweep has saved is only run.
+pub(crate) fn is_searched(plan: &Plan) -> bool {
+    let (text, point) = (&plan.scenarios[0].files[0].text, &plan.points[0]);
+    let is_saved = text.lines().any(|line| line.starts_with("# Shrunk from "));
+    let is_fresh =
+        point.derived.provenance == Provenance::Fresh && point.document().get("found").is_none();
+    point.simulation.programs().is_some() && is_fresh && !is_saved
+}
+
+fn programs(point: &Point) -> &dyn Programs {
+    point.simulation.programs().expect("it is a file of machines")
+}
+
+/// How the stories of this point are told.
+pub(crate) fn style(point: &Point, whole: &str) -> Style<'static> {
+    Style {
+        is_of_machines: true,
+        has_clients: json!(point.simulation.config())["client"].is_object(),
+        names: point.names(),
+        whole: whole.to_owned(),
+        causes: CAUSES.to_owned(),
+        ..Style::default()
+    }
+}
+
+fn task(
+    scenario: &Scenario,
+    options: &Options<'_>,
+) -> Result<(Task, Option<Vec<&'static str>>), Error> {
+    let point = &scenario.points[0];
+    let search = json!(point.simulation.config())["search"].take();
+    let invalid =
+        |text: String| Error::Invalid(format!("error: {}: {text}", clean(&scenario.shown)));
+    let texts = |key: &str| serde_json::from_value::<Vec<String>>(search[key].clone()).ok();
+
+    let mut task = Task::new(point.entry);
+    task.name = clean(&scenario.name);
+    task.folder = Path::new(&scenario.shown).with_extension(KEPT);
+    task.known = texts("known").unwrap_or_default();
+    if task.known.iter().any(|text| text.trim().is_empty()) {
+        return Err(invalid(
+            "an empty text in `search.known` would mark every failure as known".to_owned(),
+        ));
+    }
+    if !options.is_quiet {
+        task.announce = |line| eprintln!("{line}");
+    }
+    (task.first_seed, task.runs) = match options.seeds {
+        Some(seeds) if (0..seeds.len()).any(|at| seeds.get(at) != seeds.get(0) + at) => {
+            let message = "a search takes its cases in a row".to_owned();
+            return Err(Error::Usage { message, next: "--seeds 100..200".to_owned() });
+        }
+        Some(seeds) => (seeds.get(0), seeds.len()),
+        None if options.is_quick => (0, search["runs"].as_u64().unwrap_or(RUNS).div_ceil(10)),
+        None => (0, search["runs"].as_u64().unwrap_or(RUNS)),
+    };
+
+    // As in a test in Rust, a file that writes its faults gets no others unless it names them.
+    let written = &point.simulation.setup().faults;
+    let named = texts("faults").or_else(|| (!written.is_empty()).then(Vec::new));
+    let all = Vec::from_iter(Policy::of(point.entry).names());
+    let mut kinds = Vec::new();
+    for name in named.iter().flatten() {
+        let Some(kind) = all.iter().find(|kind| *kind == name) else {
+            let help = nearest(name, &all).map_or_else(
+                || format!("the kinds are {}", all.join(" ")),
+                |it| format!("did you mean `{it}`?"),
+            );
+            return Err(invalid(format!(
+                "`{}` in `search.faults` is no kind of fault; {help}",
+                clean(name)
+            )));
+        };
+        kinds.push(*kind);
+    }
+    task.faults = named.map(|names| {
+        names.into_iter().chain(written.iter().map(|spec| json!(spec).to_string())).collect()
+    });
+    let kinds = task.faults.is_some().then_some(kinds);
+    Ok((task, kinds))
+}
+
+/// Replays the kept cases of a file, searches, and keeps what fails. It runs on the threads of the caller's pool.
+pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searched, Error> {
+    let (task, kinds) = task(scenario, options)?;
+    let watch = Stopwatch::start();
+    let invalid =
+        |text: String| Error::Invalid(format!("error: {}: {text}", clean(&scenario.shown)));
+    let (found, evidence) = run_on(scenario, kinds, &task, options.interrupted).map_err(invalid)?;
+
+    // A limit of the real machine is no finding, since it would not repeat.
+    for point in &scenario.points {
+        if let Err(reason) = programs(point).admit() {
+            let own = found.counterexample.as_ref().filter(|case| case.origin.starts_with("Found"));
+            own.and_then(|case| case.file.as_ref().ok()).map(fs::remove_file);
+            return Err(invalid(reason));
+        }
+    }
+
+    let mut searched = Searched {
+        suite: suite(scenario, &task, &found),
+        text: String::new(),
+        warnings: found.notes.clone(),
+    };
+    if found.counterexample.is_some() || found.difference.is_some() {
+        tell_failure(&mut searched, scenario, &found, options)?;
+    } else {
+        tell_pass(&mut searched, scenario, (&found, &evidence), options.interrupted.load(Relaxed));
+    }
+    searched.suite.seconds = watch.seconds();
+    Ok(searched)
+}
+
+fn suite(scenario: &Scenario, task: &Task, found: &Found) -> Suite {
+    Suite {
+        name: scenario.name.clone(),
+        shown: scenario.shown.clone(),
+        text: scenario.files[0].text.clone(),
+        points: scenario.points.len(),
+        seeds: Seeds::Range(task.first_seed, task.first_seed.saturating_add(task.runs)).to_string(),
+        runs: found.runs,
+        least_runs: found.runs,
+        failures: found.counterexample.is_some().into(),
+        seconds: 0.0,
+        code: 0,
+        cases: Vec::new(),
+    }
+}
+
+fn case(claim: &str, answer: Answer, found: String) -> Case {
+    let (claim, point) = (claim.to_owned(), (0, "search".to_owned()));
+    Case { claim, point, answer, found, place: None, seeds: Vec::new(), witness: None, repro: None }
+}
+
+fn tell_failure(
+    searched: &mut Searched,
+    scenario: &Scenario,
+    found: &Found,
+    options: &Options<'_>,
+) -> Result<(), Error> {
+    let folder = options.out.join(crate::runs::results::slug(&scenario.name)).join("failure");
+    let trace = |file: &Path| format!("{} trace {}", program(), quoted(&file.to_string_lossy()));
+    let next = |file: &Path| format!("folder  {}\nnext    {}", folder.display(), trace(file));
+    let diagnose = |case: &Counterexample, _| programs(&case.point).diagnose(case.outcome.seed);
+    let mut style = style(&scenario.points[0], &folder.join(STORY).to_string_lossy());
+    (style.next, style.diagnose) = (&next, &diagnose);
+
+    let mut text = story::failure(found, &style).expect("something has failed");
+    for (file, digests) in &found.files {
+        let is_changed = |(name, then): &(&String, &String)| {
+            programs(&scenario.points[0]).digest(name).as_ref() != Some(then)
+        };
+        let changed = Vec::from_iter(
+            digests.iter().filter(is_changed).map(|(name, _)| name.as_str()).take(20),
+        );
+        if !changed.is_empty() {
+            text += &format!(
+                "\nnote: these real files have changed since {} was saved: {}",
+                file.display(),
+                changed.join(", ")
+            );
+        }
+    }
+
+    let mut failed = case("runs repeat", Answer::Holds, "two runs of one seed differ".to_owned());
+    let mut codes =
+        Vec::from_iter(found.difference.as_ref().map(|_| verdict_code(Verdict::Nondeterministic)));
+    if let Some(Counterexample { point, outcome, file, .. }) = &found.counterexample {
+        style.is_whole = true;
+        write_folder(&folder, point, outcome.seed, &style)?;
+        codes.push(verdict_code(outcome.verdict));
+        failed.claim = outcome
+            .breaches
+            .iter()
+            .find(|it| it.property == outcome.reason)
+            .map_or("no panic", |it| it.property)
+            .to_owned();
+        failed.found = text.lines().next().unwrap_or_default().to_owned();
+        (failed.seeds, failed.repro) = (vec![outcome.seed], file.as_deref().ok().map(trace));
+    }
+
+    searched.suite.code = worst(codes);
+    (failed.answer, failed.witness) = (Answer::Broken(searched.suite.code), Some(text.clone()));
+    searched.suite.cases.push(failed);
+    searched.text = format!("FAIL {}: {text}", clean(&scenario.name));
+    Ok(())
+}
+
+/// Writes the whole story of a run, its history, and the log and the disk of each machine.
+pub(crate) fn write_folder(
+    folder: &Path,
+    point: &Point,
+    seed: u64,
+    style: &Style<'_>,
+) -> Result<(), Error> {
+    let story: PathBuf = folder.join(STORY);
+    if story.is_file() {
+        fs::remove_dir_all(folder).map_err(Error::io("replace", folder))?;
+    }
+    fs::create_dir_all(folder).map_err(Error::io("create", folder))?;
+
+    let (outcome, trace) = point.simulation.trace(seed);
+    let text = story::of_run(&outcome, &trace.steps, point.simulation.setup().nodes, style);
+    fs::write(&story, text + "\n").map_err(Error::io("write", &story))?;
+    programs(point).export(seed, folder).map_err(Error::io("write", folder))
+}
+
+fn tell_pass(
+    searched: &mut Searched,
+    scenario: &Scenario,
+    (found, evidence): (&Found, &Evidence),
+    is_interrupted: bool,
+) {
+    let Found { runs, undecided, replayed, simulated, .. } = *found;
+    let suite = &mut searched.suite;
+    for (name, goal) in &evidence.goals {
+        suite.cases.push(match goal.is_reached {
+            true => case(name, Answer::Holds, format!("no violation in {runs} runs")),
+            false => case(name, Answer::Open, format!("in {runs} runs, {}", goal.if_missed)),
+        });
+    }
+
+    let of_undecided = format!(
+        "{undecided} of {runs} runs were undecided: they had too many events, or too many open operations"
+    );
+    let open = [
+        (is_interrupted, format!("it was interrupted after {runs} runs")),
+        (runs == 0 && replayed == 0 && !is_interrupted, "it made no run".to_owned()),
+        (runs > 0 && found.known == runs, "no run was without a known failure".to_owned()),
+        (undecided * 2 > runs, of_undecided.clone()),
+    ];
+    for (_, reason) in open.into_iter().filter(|(is_open, _)| *is_open) {
+        suite.cases.push(case("the search decides", Answer::Open, reason));
+    }
+    if replayed > 0 {
+        suite.cases.push(case("kept cases", Answer::Holds, format!("{replayed} pass")));
+    }
+
+    let missing = Vec::from_iter(suite.failing().map(|case| format!("  {}", case.found)));
+    let checked = Vec::from_iter(
+        evidence.goals.iter().filter(|it| it.1.is_reached).map(|(name, _)| name.as_str()),
+    )
+    .join(", ");
+    suite.code = match (is_interrupted, missing.is_empty()) {
+        (true, _) => Status::Interrupted.code(),
+        (false, false) => Status::Undecided.code(),
+        (false, true) => 0,
+    };
+
+    let (name, point) = (clean(&scenario.name), &scenario.points[0]);
+    let start_up = Some(Policy::of(point.entry).start_up(point)).filter(|time| !time.is_zero());
+    let details = summary::details(evidence, found, style(point, "").has_clients, start_up);
+    let time = std::time::Duration::from_nanos(simulated.as_nanos());
+    let mut lines = match missing.is_empty() {
+        true => vec![format!("PASS {name}: no violation")],
+        false => [vec![format!("UNDECIDED {name}: no violation, but")], missing].concat(),
+    };
+    lines.extend((!checked.is_empty()).then(|| format!("checked: {checked}")));
+    lines.push(format!("runs: {runs} ({undecided} undecided), virtual time: {time:.0?}, kept cases: {replayed}{details}"));
+    searched.text = lines.join("\n");
+
+    searched.warnings.extend((undecided > 0 && undecided * 2 <= runs).then_some(of_undecided));
+    searched.warnings.extend(summary::warnings(evidence, found));
+    searched.warnings.extend(evidence.notes.iter().cloned());
+}
