@@ -20,6 +20,7 @@ const SHRINKING: u64 = 40_000_000;
 /// A test has one thread and less patience. It gets this much work, or that of so many runs like the one that failed.
 const SHRINKING_IN_A_TEST: u64 = 2_500_000;
 const RUNS_IN_A_TEST: u64 = 150;
+const RUNS_OF_MACHINES: u64 = 30;
 const SEEDS_IN_A_TEST: Seeds = Seeds::Range(0, 4);
 
 /// The search for a short case takes at most this fraction of the work of shrinking.
@@ -73,9 +74,10 @@ impl Search<'_> {
         observer.found(finding);
 
         let kept = finding.kept.as_mut().expect("it was saved above");
+        let has_programs = case.point.simulation.programs().is_some();
+        let runs = if has_programs { RUNS_OF_MACHINES } else { RUNS_IN_A_TEST };
         let work = match self.request.test {
-            Some(_) => SHRINKING_IN_A_TEST
-                .max(RUNS_IN_A_TEST * cost(finding.run.events, self.event_cost())),
+            Some(_) => SHRINKING_IN_A_TEST.max(runs * cost(finding.run.events, self.event_cost())),
             None => SHRINKING,
         };
         let tally = Tally::new(next, Budget::Work(work / SHORT_SEARCH_DIVISOR));

@@ -22,6 +22,9 @@ const FEW_SEEDS: u64 = 12;
 /// Other seeds of a program, whose runs take long.
 const SEEDS_OF_A_PROGRAM: u64 = 3;
 
+/// The work of booting real programs, which even the shortest of their runs has to do.
+const BOOT: u64 = 25_000;
+
 /// The runs that a candidate takes at most: those of the other seeds, of the task and of the best case.
 pub const SEEDS_OF_A_TRY: u64 = FEW_SEEDS + 2;
 
@@ -186,8 +189,9 @@ impl Shrinker<'_> {
     ) -> Option<Case> {
         let (outcome, events) = counted(point.simulation.as_ref(), seed);
         let outcome = judged(outcome, &self.expected);
+        let start = if point.simulation.programs().is_some() { BOOT } else { SET_UP / 8 };
         work.fetch_add(
-            events.saturating_mul(point.simulation.event_cost()) + SET_UP / 8,
+            events.saturating_mul(point.simulation.event_cost()) + start,
             Ordering::Relaxed,
         );
 

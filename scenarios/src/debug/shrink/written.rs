@@ -82,6 +82,9 @@ pub fn written(point: &Point, seed: u64, shrunk: &Shrunk) -> String {
 /// Seeds of a regression test: after a change to the code, one seed takes another course.
 const SEEDS: u64 = 20;
 
+/// The same for a file of machines, where each run takes about a second.
+const SEEDS_OF_MACHINES: u64 = 4;
+
 /// The time that a regression test has after the failure, unless the liveness timeout is longer.
 const REST: Duration = Duration::from_secs(10);
 
@@ -121,7 +124,8 @@ pub(crate) fn kept_point(shrunk: &Shrunk) -> Option<Point> {
 
 /// The seed that fails, and those of the next ones that leave something to check. In so small a case some do not.
 fn seeds_of_test(point: &Point, first: u64) -> Seeds {
-    let Some(end) = first.checked_add(SEEDS) else { return Seeds::List(vec![first]) };
+    let count = if point.simulation.programs().is_some() { SEEDS_OF_MACHINES } else { SEEDS };
+    let Some(end) = first.checked_add(count) else { return Seeds::List(vec![first]) };
     let is_judged = |seed: &u64| {
         let outcome = guarded(point.simulation.as_ref(), *seed);
         outcome.verdict != Verdict::Inconclusive && outcome.metrics.ops_count != Measure::Value(0.0)
@@ -130,7 +134,7 @@ fn seeds_of_test(point: &Point, first: u64) -> Seeds {
     let is_slow = Policy::of(point.entry).is_slow(point);
     let others = (first + 1..end).filter(|seed| is_slow || is_judged(seed));
     let seeds: Vec<u64> = [first].into_iter().chain(others).collect();
-    if seeds.len() as u64 == SEEDS { Seeds::Range(first, end) } else { Seeds::List(seeds) }
+    if seeds.len() as u64 == count { Seeds::Range(first, end) } else { Seeds::List(seeds) }
 }
 
 /// The smallest case as a test. It fails as long as the failure is there, or, if that is `known`, when it is gone.
