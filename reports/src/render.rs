@@ -174,6 +174,8 @@ pub struct Charts<'a> {
     wanted: Vec<Wanted<'a>>,
     /// The column `protocol` of each point, where the tables have identities in its place.
     protocols: Option<Vec<String>>,
+    /// What stands below each usual chart.
+    footnote: Option<&'static str>,
 }
 
 /// A picture of a chart.
@@ -197,6 +199,7 @@ impl<'a> Charts<'a> {
             tables: read(dir, asked)?,
             wanted: Wanted::all(asked, with_usual).collect(),
             protocols: None,
+            footnote: None,
         })
     }
 
@@ -211,7 +214,8 @@ impl<'a> Charts<'a> {
     ///
     /// [`Error::Draw`] when a picture cannot be made.
     pub fn draw(&mut self, chart: &Chart, frame: Frame) -> Result<Drawing, Error> {
-        (chart.draw)(self.tables.framed(frame))
+        let drawing = (chart.draw)(self.tables.framed(frame))?;
+        Ok(self.noted(drawing, frame))
     }
 
     /// The same for a chart that was asked for.
@@ -231,7 +235,7 @@ impl<'a> Charts<'a> {
     pub fn write(&mut self) -> Result<Rendered, Error> {
         let Rendered { mut figures, mut skipped, mut warnings } = Rendered::default();
         let drawings = Wanted::draw(&self.wanted, self.tables.framed(Frame::default()), None)?;
-        let pictures = self.named(drawings, &mut skipped);
+        let pictures = self.named(self.all_noted(drawings, Frame::default()), &mut skipped);
         let phone = phone();
         let tables = self.tables.framed(phone);
         let narrow = || Wanted::draw(&self.wanted, tables, Some(phone));
@@ -247,7 +251,7 @@ impl<'a> Charts<'a> {
         };
         let ((narrow, formats), points): ((_, Vec<_>), _) =
             rayon::join(|| rayon::join(narrow, formats), points);
-        let narrow = narrow?;
+        let narrow = self.all_noted(narrow?, phone);
         points?;
         let home = folder(self.dir.join("figures"))?;
         let phone = folder(home.join(NARROW))?;
@@ -281,6 +285,28 @@ impl<'a> Charts<'a> {
             }
         }
         self
+    }
+
+    /// Puts a sentence below each usual chart. One that was asked for has its own remark.
+    #[doc(hidden)]
+    pub const fn with_footnote(mut self, sentence: Option<&'static str>) -> Self {
+        self.footnote = sentence;
+        self
+    }
+
+    fn noted(&self, mut drawing: Drawing, frame: Frame) -> Drawing {
+        if let Some(sentence) = self.footnote {
+            drawing.pictures.iter_mut().for_each(|it| it.add_footnote(sentence, frame.size));
+        }
+        drawing
+    }
+
+    fn all_noted(&self, drawings: Vec<Drawing>, frame: Frame) -> Vec<Drawing> {
+        let noted = |(drawing, wanted): (Drawing, &Wanted<'_>)| match wanted {
+            Wanted::Asked(_) => drawing,
+            Wanted::Usual(_) => self.noted(drawing, frame),
+        };
+        drawings.into_iter().zip(&self.wanted).map(noted).collect()
     }
 
     /// The pictures of all charts, each under a name of its own.

@@ -192,6 +192,45 @@ impl Told {
     }
 }
 
+impl Picture {
+    /// Adds a sentence below a picture of this size. Unlike the caption, it is in every frame.
+    pub(crate) fn add_footnote(&mut self, sentence: &str, size: Size) {
+        const WRITTEN: &str = "`Told::picture` has written the root element";
+        let (root, rest) = self.svg.split_once('\n').expect(WRITTEN);
+        let attribute = |name: &str| {
+            let (_, after) = root.split_once(&format!(" {name}=\"")).expect(WRITTEN);
+            after.split_once('"').expect(WRITTEN).0
+        };
+        let number = |text: &str| text.parse::<f64>().expect(WRITTEN);
+        let (height, view) = (attribute("height"), attribute("viewBox"));
+        let [_, top, w, h] = Vec::from_iter(view.split(' ').map(number))[..] else {
+            unreachable!("{WRITTEN}")
+        };
+
+        let lines = label::wrap(&label::clean(sentence), SMALL, size.canvas() - 2.0 * MARGIN, 4);
+        let added = lines.len() as f64 * LINE + 6.0;
+        let mut strip = String::new();
+        {
+            let room = (w as u32, (top + h + added * UNITS) as u32);
+            let root = SVGBackend::with_string(&mut strip, room).into_drawing_area();
+            let sheet = Sheet { root, metadata: RefCell::default(), canvas: size.canvas() };
+            let mut drawn = sheet.root.split_vertically((top + h) as u32).1.fill(&PAPER).is_ok();
+            for (index, line) in lines.iter().enumerate() {
+                let y = (top + h) / UNITS + (index as f64 + 0.3) * LINE;
+                drawn &= sheet.text((MARGIN, y), line, SMALL, INK, Anchor::Start).is_ok();
+            }
+            assert!(drawn && sheet.root.present().is_ok(), "drawing into a string cannot fail");
+        }
+
+        let pixels = f64::from(units(number(height) + added * size.zoom())) / UNITS;
+        let root = root
+            .replacen(&format!("height=\"{height}\""), &format!("height=\"{pixels}\""), 1)
+            .replacen(view, &format!("0 {top} {w} {}", h + added * UNITS), 1);
+        let body = rest.trim_end().trim_end_matches("</svg>");
+        self.svg = format!("{root}\n{body}{}", strip.split_once(">\n").expect(WRITTEN).1);
+    }
+}
+
 impl Sheet<'_> {
     /// Notes the name of the series that has this colour.
     pub(super) fn key(&self, color: RGBColor, name: &str) {

@@ -17,6 +17,14 @@ fn prefix(scenario: &str) -> String {
     if scenario.is_empty() { String::new() } else { format!("{scenario}: ") }
 }
 
+pub(crate) const INSTANT_COMPUTING: &str =
+    "Computing takes no time, so boots and recoveries are too short.";
+
+/// What each chart of these points must say, if some run real programs.
+pub(crate) fn of_programs(points: &[Point]) -> Option<&'static str> {
+    points.iter().any(|point| point.simulation.programs().is_some()).then_some(INSTANT_COMPUTING)
+}
+
 impl fmt::Display for Caveat {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -60,9 +68,7 @@ impl fmt::Display for Caveat {
                  write election_timeout={timeout}..{}.",
                 timeout.max * 2
             ),
-            Self::InstantComputing => {
-                write!(f, "Computing takes no time, so boots and recoveries are too short.")
-            }
+            Self::InstantComputing => f.write_str(INSTANT_COMPUTING),
             Self::SometimesUnjudged => write!(f, "Only the search of `test` judges `sometimes`."),
             Self::StopIsKill { protocol } => {
                 write!(f, "{protocol} hands nothing over, so stop acts as kill.")

@@ -133,7 +133,9 @@ pub(crate) fn read_tables<'a>(
     let label = |id: &str, column: &str| crate::runs::plan::setting_of_column(plan, id, column);
     let name =
         |id: &str| crate::runs::plan::point_of_id(plan, id).map(crate::load::identity::identity);
-    Ok(reports::Charts::read(dir, asked, with_usual)?.with_labels(&label).with_identities(&name))
+    let charts = reports::Charts::read(dir, asked, with_usual)?;
+    let footnote = super::caveat::of_programs(&plan.points);
+    Ok(charts.with_labels(&label).with_identities(&name).with_footnote(footnote))
 }
 
 /// The name of a chart that has none.

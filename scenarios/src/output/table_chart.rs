@@ -366,6 +366,9 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
         summary.title = title;
     }
 
+    if let Some(caveat) = super::caveat::of_programs(plan.points) {
+        summary.subtitle += &format!(" · {caveat}");
+    }
     let places = Vec::from_iter(points());
     follow_limits(&mut summary, &limited::of(findings), &places, plan.points);
     summary
@@ -461,6 +464,9 @@ pub(crate) fn of_comparison(
     fill(&mut summary, all, (&setup, plan.map_or(&[], |plan| &plan.points)));
     if let Some(unranked) = effect::unequal_totals(compared) {
         summary.subtitle += &format!(" · {unranked}");
+    }
+    if sides.iter().any(super::compare::unequal::runs_programs) {
+        summary.subtitle += &format!(" · {}", super::caveat::INSTANT_COMPUTING);
     }
     // The title has the metric of the answer, unless only others are drawn.
     let metric = |column: usize| ranking.columns[column].column.metric;

@@ -91,10 +91,16 @@ fn remark(about: &About) -> Option<String> {
     about.settings["protocol"]["kind"].as_str().and_then(entry).and_then(caveat)
 }
 
-/// The remarks on the protocols of the sides.
+pub(crate) fn runs_programs(side: &Side) -> bool {
+    let kind = side.about.as_ref().and_then(|about| about.settings["protocol"]["kind"].as_str());
+    kind == Some(crate::load::machines::MACHINES)
+}
+
+/// The remarks on the protocols of the sides. That on real programs is among the caveats.
 pub(super) fn remarks(sides: &[Side]) -> Vec<String> {
     let line = |(label, about)| Some(format!("{label}: {}.", remark(about)?));
-    known(sides).into_iter().filter_map(line).collect()
+    let others = sides.iter().filter(|side| !runs_programs(side));
+    others.filter_map(|side| line((&side.label, side.about.as_ref()?))).collect()
 }
 
 /// For `-v`: what each side tolerates, where its clients are, and the settings that not all sides share.
