@@ -197,7 +197,7 @@ fn linearizability<'a>(
     (object, states): (Object, usize),
     tell: &dyn Fn(&str),
 ) -> Finding<'a> {
-    let model = object.name();
+    let model = object.name().replace("kv", "key-value store");
     let count = format!("{} operation{}", all.len(), plural(all.len() as u64));
     let on_round = |keys: usize, budget: usize| {
         if budget >= SLOW_STATES {

@@ -231,7 +231,7 @@ fn keep_logs(point: &Point, seed: u64, dir: &Path, terminal: &Terminal) {
                 quoted(&dir.to_string_lossy())
             )),
             Err(error) => {
-                terminal.warn(&format!("cannot store the logs and disks of the machines: {error}"))
+                terminal.warn(&format!("cannot store the logs and disks of the machines: {error}"));
             }
         };
     }

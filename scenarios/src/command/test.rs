@@ -204,7 +204,7 @@ fn search_all(
         match format {
             Format::Human => terminal.exact(&searched.text)?,
             Format::Markdown => {
-                terminal.out(&format!("    {}\n\n", searched.text.replace('\n', "\n    ")))?
+                terminal.out(&format!("    {}\n\n", searched.text.replace('\n', "\n    ")))?;
             }
             Format::Json => {}
         }

@@ -34,10 +34,15 @@ pub(crate) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
     lines
 }
 
+/// A witness that lists operations on indented lines, for places that have one line for it.
+pub(crate) fn in_one_line(witness: &str) -> String {
+    witness.replace(".\n    ", ": ").replace("\n    ", "; ")
+}
+
 /// The witness with the names that the scenario gives its nodes and options: who "decided B" decided "B (Vue)".
 pub(crate) fn with_options(witness: &str, point: &Point, seed: u64) -> String {
     const BEFORE: [&str; 3] = ["decided", "proposed", "ordered"];
-    let (mut before, witness) = ("", crate::load::label::with_names(point, witness));
+    let (mut before, witness) = ("", crate::load::label::with_names(point, &in_one_line(witness)));
     let words = witness.split(' ').map(|word| {
         let letter = word.trim_end_matches([',', ';', '.']);
         let name = if BEFORE.contains(&before) { option_name(point, seed, letter) } else { None };

@@ -74,7 +74,8 @@ pub(crate) fn settings(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec
             || path == curve::RATE && curve::is_asked(root);
         if catalog::is_built_in(&source.name)
             || is_varied
-            || path == "protocol.client" && machines::is_listed_in(root)
+            || ["protocol.client", "protocol.vars", "protocol.search"].contains(&path.as_str())
+                && machines::is_listed_in(root)
             || SAID.iter().any(|it| path.starts_with(it))
         {
             continue;

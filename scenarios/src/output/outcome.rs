@@ -111,6 +111,8 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
                 let bound = if size.censored { "" } else { std::mem::take(&mut bound) };
                 words = words.replacen("{}", &format!("{bound}{}", value(metric, *size)), 1);
             }
+            // A size that no run has measured is left out.
+            let words = words.replace(" ({})", "");
             let is_median = !sizes.is_empty() && matches!(extent, Extent::One { hits: 2.., .. });
             capitalised(&words) + &spread(extent, labels) + if is_median { " (median)" } else { "" }
         }

@@ -422,7 +422,10 @@ fn unforeseen(
 fn witness(evidence: &FailingSeeds, seed: u64) -> Option<String> {
     const LONGEST: usize = 240;
     let words = evidence.witness(seed).filter(|words| !words.is_empty())?;
-    Some(clipped(&crate::base::diagnostic::clean(words), LONGEST))
+    Some(clipped(
+        &crate::base::diagnostic::clean(&crate::findings::outcome::in_one_line(words)),
+        LONGEST,
+    ))
 }
 
 /// The runs that were unsafe or stalled.

@@ -164,7 +164,7 @@ impl Driver {
         line: &str,
         ctx: &mut Context<'_, Hosted>,
     ) -> Result<Option<Result<(), String>>, String> {
-        let Some((purpose, node, place)) = self.open.take() else {
+        let Some((purpose, node, place)) = self.open else {
             let quote = String::from_iter(line.chars().take(200));
             return Err(format!(
                 "printed {quote} without an operation to answer. Each gets one line; other JSON belongs on standard error"
@@ -173,7 +173,7 @@ impl Driver {
         let system = System::current();
         let request = system.run().history.operations[place].request.clone();
         let mut answer = request.answer(line)?;
-        self.has_answered = true;
+        (self.open, self.has_answered) = (None, true);
         ctx.cancel_timer(Timer::Answer);
         ctx.set_timer(Timer::Feed, AT_ONCE);
 

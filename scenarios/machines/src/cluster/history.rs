@@ -174,7 +174,7 @@ impl History {
             match end {
                 Some((_, Answer::Ok(value))) if !value.is_null() => event["value"] = value.clone(),
                 Some((_, Answer::Fail(error) | Answer::Info(error))) => {
-                    event["error"] = json!(error)
+                    event["error"] = json!(error);
                 }
                 _ => {}
             }
@@ -189,7 +189,20 @@ impl History {
     }
 
     fn judge(&self, model: &str, is_wanted: impl Fn(usize) -> bool) -> Result<bool, Witness> {
-        let (text, places) = self.text(is_wanted);
+        let mut found = BTreeSet::new();
+        for (_, operation) in self.operations.iter().enumerate().filter(|it| is_wanted(it.0)) {
+            found.extend(operation.result().iter().flat_map(|it| operation.request.found(it)));
+        }
+        // A value that was neither acknowledged nor found explains no answer, and each would double the orders to try.
+        let matters = |operation: &Operation| match operation.request {
+            Request::Add(value) | Request::Enqueue(value) => {
+                operation.result().is_some() || found.contains(&value)
+            }
+            _ => true,
+        };
+
+        let (text, places) =
+            self.text(|place| is_wanted(place) && matters(&self.operations[place]));
         match JUDGE.get().expect("the entry comes with it")(&text, model) {
             Judged::Holds => Ok(true),
             Judged::Violated(mut witness, lines) => {
@@ -281,7 +294,7 @@ impl Checker<u32, Note> for NoLoss {
         let system = System::current();
         let History { lost, lost_at, .. } = &system.run().history;
         let lost = lost.as_ref().filter(|lost| !lost.is_empty())?;
-        let quote = |(value, at): (&u64, &Time)| format!("{value} of {:.4} s", seconds(*at));
+        let quote = |(value, at): (&u64, &Time)| format!("{value} (at {:.4} s)", seconds(*at));
         let quotes = Vec::from_iter(lost.iter().take(QUOTED).map(quote)).join(", ");
         let more = if lost.len() > QUOTED { ", …" } else { "" };
         Some(format!("{lost_at} lacks {} of the acknowledged writes: {quotes}{more}", lost.len()))

@@ -184,7 +184,7 @@ impl Cluster {
                     program = program.env(name, value);
                 }
                 Ok(_) => {
-                    self.refuse(&format!("{path}.env"), format!("{name:?} cannot be a variable"))
+                    self.refuse(&format!("{path}.env"), format!("{name:?} cannot be a variable"));
                 }
                 Err(reason) => self.refuse(&format!("{path}.env.{name}"), reason),
             }
@@ -242,7 +242,7 @@ impl Cluster {
         let has_keys = matches!(client.workload, Workload::Keys | Workload::Append);
         match client.keys {
             Some(_) if !has_keys => {
-                self.refuse("client.keys", "only `keys` and `append` have several keys")
+                self.refuse("client.keys", "only `keys` and `append` have several keys");
             }
             Some(keys) if !(1..=MOST_KEYS).contains(&keys) => {
                 self.refuse("client.keys", format!("it must be from 1 to {MOST_KEYS}"));
@@ -272,7 +272,7 @@ impl Cluster {
             let path = format!("{key}[{place}]");
             match Regex::new(text) {
                 Ok(pattern) if pattern.is_match("") => {
-                    self.refuse(&path, "this matches every line")
+                    self.refuse(&path, "this matches every line");
                 }
                 Ok(pattern) => patterns.push(pattern),
                 Err(error) => self.refuse(&path, format!("this is no regular expression: {error}")),

@@ -137,7 +137,7 @@ impl Runtime for Executed {
             Input::Event(event) => event(),
             // A client that has closed its input gives no answer, and fails for that.
             Input::Line(line) => {
-                _ = self.input.poll_write(line.as_bytes(), &Context::from_waker(Waker::noop()))
+                _ = self.input.poll_write(line.as_bytes(), &Context::from_waker(Waker::noop()));
             }
             Input::Halt(sentence) => {
                 Thread::of_kernel(&self.process).halt(Cause::Unsupported, sentence);

@@ -99,6 +99,9 @@ const MOST_BEFORE: usize = 8;
 /// The places of the steps that tell how a violation came about: those that its witness names, the
 /// messages that led to them, and the faults and leaders until then. `seen` is when it was found.
 pub fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
+    if steps.is_empty() {
+        return BTreeSet::new();
+    }
     let found = steps.iter().position(|step| step.kind == StepKind::Violation);
     let end = found.unwrap_or(steps.len());
     let used = found.map(|place| named(&steps[..end], &steps[place].what)).unwrap_or_default();

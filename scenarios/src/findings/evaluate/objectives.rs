@@ -28,13 +28,19 @@ pub(super) fn corrected(
 fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> Found {
     let loss = Loss::of(point, aggregate);
     let measured = aggregate.samples.get(LOST_SPAN).map_or(0, |sample| sample.len() as u64);
-    if point.simulation.programs().is_some() && measured < aggregate.runs && loss.millis() <= limit
-    {
-        let unread = aggregate.runs - measured;
-        let text = format!(
-            "{unread} runs read no writes back, which only the workloads set, queue and append do"
-        );
-        return Found::new(Answer::Open, text);
+    if point.simulation.programs().is_some() && loss.millis() <= limit {
+        // A run that violates safety gives no sample of the span.
+        if loss::has_occurred(aggregate) {
+            let answer = if limit > 0.0 { Answer::Open } else { Answer::Broken(12) };
+            return Found::new(answer, "acknowledged writes were lost");
+        }
+        if measured < aggregate.runs {
+            let (unread, runs) = (aggregate.runs - measured, aggregate.runs);
+            let text = format!(
+                "{unread} of {runs} runs read no writes back; that needs the workload set, queue or append, and a run that passes"
+            );
+            return Found::new(Answer::Open, text);
+        }
     }
     let answer = if loss.millis() <= limit { Answer::Holds } else { Answer::Broken(12) };
     let has_span = point.entry.metrics.iter().any(|metric| metric.name == LOST_SPAN);
