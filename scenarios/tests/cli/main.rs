@@ -48,6 +48,8 @@ mod liars;
 mod loading;
 #[cfg(target_os = "linux")]
 mod long_runs;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod machines;
 mod maelstrom;
 mod metrics;
 mod mechanisms;

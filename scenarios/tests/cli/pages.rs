@@ -68,6 +68,7 @@ fn pages() -> Vec<String> {
         "CHANGELOG.md",
         "benches/README.md",
         "docs/reference/benchmark-model.md",
+        "docs/reference/machines.md",
         "docs/reference/ordering.md",
         "docs/reference/agents.md",
         "docs/reference/presets.md",

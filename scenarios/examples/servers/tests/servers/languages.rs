@@ -11,7 +11,7 @@ use synod_test::{Program, Test};
 use crate::client::test_of;
 use crate::{alone, fails, folder, fresh, output, repeats};
 
-const TUTORIAL: &str = include_str!("../../../../../docs/any-server.md");
+const MANUAL: &str = include_str!("../../../../../docs/reference/binaries.md");
 const STORE: &str = include_str!("../../languages/store.go");
 
 fn run(command: &mut Command) -> String {
@@ -39,14 +39,14 @@ fn is_judged_rightly(server: &Program) {
 }
 
 #[test]
-fn the_tutorial_has_this_server_and_this_client() {
+fn the_manual_has_this_client_and_this_profile() {
     let client = include_str!("client.rs").split_once("\n\n").unwrap().1.replace("pub(crate) ", "");
-    assert!(TUTORIAL.contains(STORE) && TUTORIAL.contains(&client));
+    assert!(MANUAL.contains(&client));
 
     let manifest = include_str!("../../../../../Cargo.toml");
     let (_, rest) = manifest.split_once("[profile.tutorial.package]\n").unwrap();
     assert!(
-        TUTORIAL.contains(rest.split("\n\n").next().unwrap()),
+        MANUAL.contains(rest.split("\n\n").next().unwrap()),
         "the benchmark has another profile"
     );
 }
@@ -54,12 +54,8 @@ fn the_tutorial_has_this_server_and_this_client() {
 #[test]
 #[ignore = "long: needs Go"]
 fn the_server_of_the_tutorial_fails_until_it_is_fixed() {
-    let story = fails(test_of(go(STORE)).shrink_for(Duration::MAX), &[]);
-    let excerpt = TUTORIAL.split("```").find_map(|block| block.strip_prefix("text\n")).unwrap();
-    let mut rest = story.as_str();
-    for part in excerpt.split(['…', '\n']).map(str::trim) {
-        rest = rest.split_once(part).unwrap_or_else(|| panic!("no `{part}`")).1;
-    }
+    let words = ["`linearizability` is violated", "they need a sync of the directory"];
+    fails(test_of(go(STORE)).shrink_for(Duration::MAX), &words);
 
     let rename = r#"check(os.Rename("value.new", "value"))"#;
     let fixed = go(&STORE.replace(rename, &format!("{rename}\nsyncPath(\".\")")));

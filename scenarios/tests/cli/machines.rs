@@ -1,0 +1,291 @@
+//! Files of machines: real programs under `test`, in sweeps and in comparisons.
+
+use std::fs;
+use std::process::{Command, Stdio};
+use std::thread::sleep;
+use std::time::Duration;
+
+use crate::driver::{Desk, signal};
+use crate::pages::root;
+
+const TUTORIAL: &str = include_str!("../../../docs/any-server.md");
+const REFERENCE: &str = include_str!("../../../docs/reference/machines.md");
+
+/// Its programs are those of `nodes/machines.py`, and `vars.bug` names what they do wrong.
+const CLUSTER: &str = r#"start_up = "100ms"
+[vars]
+bug = "none"
+[[machine]]
+name = "db"
+count = 1
+command = "/usr/bin/python3 -S machines.py server"
+env = { BUG = "{{bug}}" }
+[client]
+count = 1
+command = "/usr/bin/python3 -S machines.py client"
+env = { BUG = "{{bug}}" }
+workload = "register"
+"#;
+
+/// It needs no interpreter. Its one machine prints a file, and exits.
+const JOB: &str = r#"[[machine]]
+name = "job"
+command = "/bin/cat note"
+files.note = "<b>I am {{host}}</b>\n"
+may_exit = true
+"#;
+
+fn desk_with(test: &str, text: &str) -> Desk {
+    let desk = Desk::new(test);
+    desk.put("machines.py", include_str!("../nodes/machines.py"));
+    desk.put("cluster.toml", text);
+    desk
+}
+
+fn example(name: &str) -> String {
+    fs::read_to_string(root().join("scenarios/examples").join(name)).expect(name)
+}
+
+fn copy(desk: &Desk, folder: &str, names: &[&str]) {
+    for name in names {
+        desk.put(name, example(&format!("{folder}/{name}")));
+    }
+}
+
+#[test]
+fn a_mistake_in_a_file_of_machines_quotes_its_line() {
+    for (right, wrong, words) in [
+        ("count = 1\ncommand", "cuont = 1\ncommand", "cuont = 1"),
+        ("\"register\"", "\"regster\"", "workload = \"regster\""),
+        ("py server", "py {{hots}}", "py {{hots}}"),
+        ("py server", "py server > log", "server > log"),
+        ("[vars]", "never = [\"(\"]\n[vars]", "never = [\"(\"]"),
+    ] {
+        let desk = desk_with("machines-mistake", &CLUSTER.replacen(right, wrong, 1));
+        desk.says("test cluster.toml", 3, words);
+    }
+    desk_with("machines-missing", &JOB.replace("/bin/cat", "./absent")).says(
+        "test cluster.toml",
+        3,
+        "./absent",
+    );
+}
+
+#[test]
+fn patterns_judge_the_output_which_stays_text() {
+    let desk = desk_with("machines-patterns", JOB);
+    let test = "test cluster.toml --seeds 0..2 search.faults=[]";
+    desk.says(&format!("{test} sometimes=[\"am.job\"]"), 0, "PASS");
+    desk.says(&format!("{test} sometimes=[\"leader\"]"), 20, "UNDECIDED");
+
+    desk.says(&format!("{test} never=[\"am.job\"] --junit out.xml"), 10, "I am job");
+    let report = desk.text("out.xml");
+    assert!(report.contains("&lt;b&gt;I am job") && !report.contains("<b>"), "{report}");
+    assert!(desk.text("results/cluster/failure/job.log").contains("<b>I am job</b>"));
+}
+
+#[test]
+fn a_prepared_disk_is_there_at_the_first_boot() {
+    let text = JOB.replace("cat note\"", "cat copy\"\nprepare = \"/usr/bin/sort -o copy note\"");
+    let desk = desk_with("machines-prepare", &text);
+    desk.says("test cluster.toml --seeds 0..2 sometimes=[\"am.job\"] search.faults=[]", 0, "PASS");
+    assert!(!desk.path("copy").exists());
+
+    desk.put("cluster.toml", text.replace("copy note", "copy absent"));
+    desk.says("test cluster.toml", 3, "`prepare` of job");
+}
+
+#[test]
+fn commands_that_would_mislead_refuse_real_programs() {
+    let desk = desk_with("machines-refused", CLUSTER);
+    desk.says("curve cluster.toml", 2, "omputing takes no time");
+    desk.says("fuzz cluster.toml", 2, "synod test cluster.toml");
+}
+
+#[test]
+fn the_manual_has_the_examples_of_machines() {
+    let has =
+        |page: &str, name: &str| page.contains(&example(&format!("servers/languages/{name}")));
+    assert!(["store.go", "client.py", "cluster.toml"].iter().all(|name| has(TUTORIAL, name)));
+    assert!(["client.go", "client.js"].iter().all(|name| has(REFERENCE, name)));
+}
+
+#[test]
+#[ignore = "long: needs Python"]
+fn each_workload_passes_a_sound_server_and_fails_broken_ones() {
+    for workload in ["keys", "set", "queue", "append"] {
+        let desk = desk_with("machines-workloads", &CLUSTER.replace("register", workload));
+        let sweep = "sweep cluster.toml --seeds 0..1 crash=db0 for=1s --verify=0%";
+        desk.says(sweep, 0, "PASS");
+        desk.says(&format!("{sweep} vars.bug=wrong"), 10, "FAIL");
+        if workload != "keys" {
+            desk.says(&format!("{sweep} vars.bug=forgets"), 10, "FAIL");
+        }
+        desk.says(&format!("{sweep} vars.bug=rejects"), 11, "FAIL");
+    }
+}
+
+#[test]
+#[ignore = "needs /usr/bin/python3"]
+fn a_client_that_breaks_its_protocol_gets_a_clear_error() {
+    let desk = desk_with("machines-clients", CLUSTER);
+    for (bug, words) in [
+        ("nonsense", "{nonsense, but that is no JSON"),
+        ("hangs", "has not answered"),
+        ("exits", "c0 exited"),
+        ("floods", "MiB"),
+    ] {
+        desk.says(&format!("sweep cluster.toml --seeds 0..1 vars.bug={bug}"), 70, words);
+    }
+    desk.says("test cluster.toml vars.bug=computes work_limit=1s", 3, "work_limit");
+}
+
+#[test]
+#[ignore = "needs /usr/bin/python3"]
+fn operations_wait_for_the_setup() {
+    let text = CLUSTER.replace("count = 1\ncommand", "files.needs-setup = \"\"\ncommand").replacen(
+        "[client]\nfiles.needs-setup = \"\"",
+        "[client]",
+        1,
+    );
+    let desk = desk_with("machines-setup", &text);
+    desk.says("sweep cluster.toml --seeds 0..1 client.count=1", 11, "FAIL");
+    desk.says("sweep cluster.toml --seeds 0..1 client.count=1 client.setup=true", 0, "PASS");
+}
+
+#[test]
+#[ignore = "long: needs Python"]
+fn assertions_fail_a_run_or_leave_the_test_undecided() {
+    let desk = desk_with("machines-assertions", &CLUSTER.replace("register", "own"));
+    let test = "test cluster.toml --seeds 0..1 search.faults=[]";
+    desk.says(test, 0, "Without a catalogue, Synod cannot know");
+    desk.says(&format!("{test} vars.bug=unreached"), 20, "\"in dead code\" was never reached");
+    desk.says("sweep cluster.toml --seeds 0..1 vars.bug=wrong", 10, "\"money is kept\" is false");
+}
+
+#[test]
+#[ignore = "long: needs Python"]
+fn a_sweep_of_machines_measures_the_outage_and_the_lost_writes() {
+    let desk = desk_with("machines-outage", &CLUSTER.replace("register", "set"));
+    let sweep = "sweep cluster.toml --seeds 0..2 crash=db0 for=2s";
+    desk.says(&format!("{sweep} rto<1s"), 12, "omputing takes no time");
+    desk.says(&format!("{sweep} rto<3s rpo=0 -o kept"), 0, "PASS");
+    desk.says("report kept/latest", 0, "");
+    for name in ["availability-p0", "latency-cdf", "summary", "verdicts"] {
+        let chart = desk.text(&format!("kept/latest/figures/fig-{name}.svg"));
+        assert!(chart.contains("Computing takes no time"), "{name}");
+    }
+    desk.says(&format!("{sweep} rpo=0 vars.bug=forgets"), 10, "acknowledged writes were lost");
+
+    let compare = "compare cluster.toml --seeds 0..2 vars.bug=none,other crash=db0 for=2s";
+    desk.says(&format!("{compare} --chart both.svg"), 0, "other");
+    assert!(desk.text("both.svg").contains("Computing takes no time"));
+}
+
+#[test]
+#[ignore = "needs /usr/bin/python3"]
+fn threads_and_shards_change_no_run_and_stored_results_execute_nothing() {
+    let desk = desk_with("machines-shards", CLUSTER);
+    let sweep = "sweep cluster.toml --seeds 0..4 crash=db0 for=1s";
+    desk.says(&format!("{sweep} -j1 -o one"), 0, "PASS");
+    for shard in 1..=2 {
+        desk.says(&format!("{sweep} -j2 --shard {}/2 -o part{shard}", shard - 1), 0, "");
+    }
+
+    // Any run would fail from here on.
+    fs::remove_file(desk.path("machines.py")).unwrap();
+    let made_on = fs::read_dir(desk.path("part2/latest")).unwrap().map(|it| it.unwrap().path());
+    let made_on = made_on.into_iter().find(|it| it.to_string_lossy().contains("made-on")).unwrap();
+    fs::write(made_on, r#"{"kernel":"2.6"}"#).unwrap();
+
+    desk.says("merge part1/latest part2/latest -o both", 0, "differ in the kernel");
+    assert_eq!(desk.text("one/latest/runs.csv"), desk.text("both/latest/runs.csv"));
+    let said = desk.verbatim().synod(&["report", "one/latest"]).exits(0);
+    assert!(!said.err.contains("differ"), "{said:?}");
+}
+
+#[test]
+#[ignore = "needs /usr/bin/python3"]
+fn no_program_outlives_synod() {
+    for name in ["-INT", "-KILL"] {
+        let marker = format!("marker-{}{name}", std::process::id());
+        let text = CLUSTER.replace("py server", &format!("py server {marker}"));
+        let desk = desk_with("machines-orphans", &text);
+        let is_running = || {
+            let lines =
+                fs::read_dir("/proc").unwrap().flatten().map(|it| it.path().join("cmdline"));
+            let mut lines = lines.filter_map(|file| fs::read_to_string(file).ok());
+            lines.any(|line| line.contains(&marker))
+        };
+        let becomes = |wanted| {
+            (0..3000).any(|_| {
+                sleep(Duration::from_millis(10));
+                is_running() == wanted
+            })
+        };
+
+        let mut command = desk.command(&["test", "cluster.toml", "search.faults=[]"]);
+        let mut child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+        assert!(becomes(true));
+        signal(&child, name);
+        assert!(!child.wait().unwrap().success());
+        assert!(becomes(false), "a server is left after {name}");
+    }
+}
+
+#[test]
+#[ignore = "long: needs Python"]
+fn the_example_of_init_passes() {
+    let desk = Desk::new("machines-init");
+    desk.says("init", 0, "synod test cluster.toml");
+    desk.says("test cluster.toml --seeds 0..20", 0, "PASS");
+}
+
+#[test]
+#[ignore = "long: needs Go, Python and Node.js"]
+fn the_tutorial_of_machines_holds() {
+    let desk = Desk::new("machines-tutorial");
+    let names = ["store.go", "client.py", "client.go", "client.js", "cluster.toml"];
+    copy(&desk, "servers/languages", &names);
+    let build = |name: &str| {
+        let status = Command::new("go").args(["build", name]).current_dir(desk.path("")).status();
+        assert!(status.unwrap().success());
+    };
+
+    build("store.go");
+    let story = desk.says("test cluster.toml", 10, "").out;
+    let excerpt = TUTORIAL.split("```").find_map(|block| block.strip_prefix("text\n")).unwrap();
+    let mut rest = story.as_str();
+    for part in excerpt.split(['…', '\n']).map(str::trim) {
+        rest = rest.split_once(part).unwrap_or_else(|| panic!("no `{part}` in {story}")).1;
+    }
+    assert!(desk.text("results/cluster/failure/history.jsonl").contains("\"write\""));
+    desk.says("trace cluster.synod/linearizability.toml", 10, "they need a sync of the directory");
+
+    let rename = r#"check(os.Rename("value.new", "value"))"#;
+    desk.put(
+        "store.go",
+        desk.text("store.go").replace(rename, &format!("{rename}\nsyncPath(\".\")")),
+    );
+    build("store.go");
+    desk.says("test cluster.toml", 0, "kept cases: 1");
+    desk.says("cluster.toml crash=store for=2s rto<3s", 0, "PASS");
+
+    build("client.go");
+    let text = desk.text("cluster.toml");
+    for client in ["./client", "node client.js"] {
+        desk.put("other.toml", text.replace("/usr/bin/python3 client.py", client));
+        desk.says("test other.toml --seeds 0..6", 0, "PASS");
+    }
+}
+
+#[test]
+#[ignore = "long: needs etcd and Python"]
+fn the_file_of_etcd_passes_and_finds_the_stale_read() {
+    let desk = Desk::new("machines-etcd");
+    copy(&desk, "etcd", &["cluster.toml", "client.py"]);
+    desk.says("test cluster.toml --seeds 0..8", 0, "PASS");
+
+    desk.says("test cluster.toml vars.serializable=true", 10, "and shrunk to");
+    desk.says("test cluster.synod/linearizability.toml", 10, "linearizability");
+}
