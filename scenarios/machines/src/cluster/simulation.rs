@@ -196,8 +196,11 @@ impl Machines {
         self.amend(&mut outcome, &system);
 
         lock(&self.files_read).extend(files_of(&system));
-        if let Some(reason) = system.seen().fatal.clone() {
-            lock(&GIVEN_UP).entry(self.identity()).or_insert(reason);
+        let fatal = system.seen().fatal.clone();
+        if let Some(reason) = fatal {
+            // Later runs are not made. This one ends as they do, or repeating it would look like nondeterminism.
+            let reason = lock(&GIVEN_UP).entry(self.identity()).or_insert(reason).clone();
+            return (Outcome::panicked(seed, reason), T::default(), Some(system));
         }
         (outcome, more, Some(system))
     }
