@@ -21,6 +21,9 @@ use crate::os::{Ending, Error, Os, Result};
 const SHORTEST_NAP: Duration = Duration::from_micros(25);
 const LONGEST_NAP: Duration = Duration::from_millis(2);
 
+/// No other thread can end the loop of a single one, and each further probe would take real time.
+const LONGEST_NAP_ALONE: Duration = Duration::from_secs(1);
+
 /// A thread that reads the processor's counter so often without a call is waiting for it.
 const COUNTER_READS: u32 = 64;
 
@@ -144,7 +147,9 @@ impl Thread {
 
     fn take_nap(&mut self) {
         _ = self.os.sleep(self.nap);
-        self.nap = (self.nap * 2).min(LONGEST_NAP);
+
+        let hangs = self.loop_steps.is_some() && lock(&self.process.threads).len() == 1;
+        self.nap = (self.nap * 2).min(if hangs { LONGEST_NAP_ALONE } else { LONGEST_NAP });
     }
 
     /// Runs the real thread for as long as it needs nothing from the simulation.
