@@ -88,7 +88,7 @@ impl Checker<u32, Note> for Duties {
             if !is_excused && !system.run().has_failed {
                 // What is missing only since now is never overdue.
                 let since = if self.is_required { *since } else { obligations.now() };
-                obligations.missing(since, || format!("long after the last fault, {why}"));
+                obligations.missing(since, || witness(why, &system));
                 first_open.get_or_insert_with(|| why.clone());
             }
         }
@@ -101,6 +101,16 @@ impl Checker<u32, Note> for Duties {
         }
         true
     }
+}
+
+/// The words for a duty that is overdue. A cluster that has never worked has a mistake in its file, and not in its recovery.
+fn witness(why: &str, system: &System) -> Witness {
+    let has_clients = system.cluster.as_ref().is_some_and(|cluster| cluster.has_clients());
+    if !has_clients || system.run().counts.succeeded > 0 {
+        return format!("long after the last fault, {why}");
+    }
+    let cause = system.note_of_loopback().map(|note| format!(", and {note}")).unwrap_or_default();
+    format!("no operation has ever succeeded{cause}; {why}")
 }
 
 pub(crate) fn recovery(is_required: bool) -> Property<u32, Note> {

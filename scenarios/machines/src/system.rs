@@ -366,8 +366,18 @@ impl System {
         all.iter().map(|note| format!("\nnote: {note}")).collect()
     }
 
+    /// That a host has dialled a port in vain, on which only the loopback address listens.
+    pub(crate) fn note_of_loopback(&self) -> Option<String> {
+        let (node, address) = self.seen().on_loopback?;
+        let host = self.label(node);
+        Some(format!(
+            "{host} listens on {address}, which other hosts cannot reach; they can reach 0.0.0.0"
+        ))
+    }
+
     /// What else may explain a result.
     pub fn notes(&self) -> Vec<String> {
+        let loopback = self.note_of_loopback();
         let (seen, mut notes) = (self.seen(), Vec::new());
 
         // A literal may have become an `i32`.
@@ -381,12 +391,7 @@ impl System {
                 "programs tried these, and were told that Linux lacks them: {features}"
             ));
         }
-        if let Some((node, address)) = seen.on_loopback {
-            notes.push(format!(
-                "{} listens on {address}, which other hosts cannot reach; they can reach 0.0.0.0",
-                self.label(node)
-            ));
-        }
+        notes.extend(loopback);
         if seen.has_global_thread {
             let note = "a node needs a thread that ended with an earlier boot or run. A static keeps it, as with the global pool \
                         of rayon: let each node start its own";

@@ -289,6 +289,10 @@ impl Cluster {
         &self.clients
     }
 
+    pub(crate) const fn has_clients(&self) -> bool {
+        !self.clients.is_empty()
+    }
+
     pub(crate) const fn work_limit(&self) -> Duration {
         self.keys.work_limit
     }
