@@ -86,8 +86,6 @@ pub(crate) enum Caveat {
     },
     /// The nodes are real programs, whose instructions take no virtual time.
     InstantComputing,
-    /// Only a search judges what must happen in some run.
-    SometimesUnjudged,
     /// A load has too few requests to tell whether it is sustained.
     LoadTooShort,
     /// A run draws so many delays from a measured table, of which about one exceeds `met`.
@@ -269,9 +267,6 @@ pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Ve
         }
         if point.simulation.programs().is_some() {
             push_new(&mut all, Caveat::InstantComputing);
-            if serde_json::json!(point.simulation.config())["sometimes"].is_array() {
-                push_new(&mut all, Caveat::SometimesUnjudged);
-            }
         }
         if let Some(bug) = point.simulation.setup().mutant.clone() {
             push_new(&mut all, Caveat::PlantedBug { scenario: clean(&point.scenario), bug });

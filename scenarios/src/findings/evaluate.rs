@@ -6,6 +6,7 @@
 
 mod blind;
 mod enough;
+mod goals;
 mod limits;
 mod objectives;
 pub(crate) mod overturned;
@@ -208,6 +209,7 @@ pub(crate) fn evaluate_seeking(
         if let Some(settings) = points.get(point) {
             found = objectives::corrected(found, &expectation.claim, settings, aggregates[point]);
             found = blind::corrected(found, &expectation.claim, settings, aggregates[point]);
+            found = goals::corrected(found, &expectation.claim, settings, aggregates[point]);
             found = overturned::corrected(found, &expectation.claim, settings, aggregates[point]);
         }
         cells.push(Cell { point, answer: found.answer, found: found.text() });

@@ -69,7 +69,6 @@ impl fmt::Display for Caveat {
                 timeout.max * 2
             ),
             Self::InstantComputing => f.write_str(INSTANT_COMPUTING),
-            Self::SometimesUnjudged => write!(f, "Only the search of `test` judges `sometimes`."),
             Self::StopIsKill { protocol } => {
                 write!(f, "{protocol} hands nothing over, so stop acts as kill.")
             }

@@ -1,5 +1,8 @@
 //! What a run of a cluster has put to the test.
 
+use std::collections::BTreeSet;
+use std::sync::Mutex;
+
 use sim_core::machine::Evidence;
 use sim_core::outcome::{Judgement, Outcome};
 
@@ -7,8 +10,12 @@ use super::Cluster;
 use super::assertions::ASSERTIONS;
 use super::history::{ISOLATION, LINEARIZABILITY};
 use super::patterns::NEVER;
-use crate::System;
 use crate::duties::RECOVERY;
+use crate::system::Run;
+use crate::{System, lock};
+
+/// The name of a mark is static, so each is allocated only once.
+static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
 
 impl Cluster {
     /// It must follow that run.
@@ -34,16 +41,7 @@ impl Cluster {
                 format!("`{name}` was never checked: {needs}"),
             );
         }
-        for pattern in &self.sometimes {
-            let is_reached = run.printed.iter().any(|(_, line)| pattern.is_match(&line.text));
-            let text = pattern.as_str();
-            evidence.goal(
-                format!("sometimes {text:?}"),
-                is_reached,
-                format!("no program printed a line that matches {text:?}"),
-            );
-        }
-        run.assertions.add_to(&mut evidence);
+        self.add_goals(&run, &mut evidence);
 
         for first in seen.declined.values().take(1) {
             evidence.doubt("a declined call failed", first.clone(), "What it does was not tested");
@@ -56,5 +54,33 @@ impl Cluster {
             );
         }
         evidence
+    }
+
+    /// Adds what the file and its programs expect of some run.
+    fn add_goals(&self, run: &Run, evidence: &mut Evidence) {
+        for pattern in &self.sometimes {
+            let is_reached = run.printed.iter().any(|(_, line)| pattern.is_match(&line.text));
+            let text = pattern.as_str();
+            evidence.goal(
+                format!("sometimes {text:?}"),
+                is_reached,
+                format!("no program printed a line that matches {text:?}"),
+            );
+        }
+        run.assertions.add_to(evidence);
+    }
+
+    /// Returns those goals as coverage marks, which a sweep stores and adds up like any others.
+    pub(super) fn marks(&self, run: &Run) -> Vec<(&'static str, u64)> {
+        let mut evidence = Evidence::default();
+        self.add_goals(run, &mut evidence);
+
+        let (mut names, mut marks) = (lock(&NAMES), Vec::new());
+        for (name, goal) in evidence.goals {
+            let name = names.get(name.as_str()).copied().unwrap_or_else(|| name.leak());
+            names.insert(name);
+            marks.push((name, goal.is_reached.into()));
+        }
+        marks
     }
 }

@@ -216,8 +216,8 @@ impl Machines {
 
     /// Adds what the kernel cannot know.
     fn amend(&self, outcome: &mut Outcome, system: &System) {
-        // The search takes each mark for a disk event.
         outcome.marks.retain(|(name, _)| *name == DISK.name);
+        outcome.marks.extend(self.cluster.marks(&system.run()));
 
         // Most programs have no assertions.
         outcome

@@ -171,7 +171,7 @@ impl<'a> Swarm<'a> {
     /// Learns how many disk events there are to aim at. No batch of a test depends on the threads, so its cases still repeat.
     pub(super) fn learn(&self, case: &Case, outcome: &Outcome) {
         if Policy::of(case.point.entry).aims_at_disk {
-            let events = outcome.marks.iter().map(|(_, count)| *count).sum();
+            let events = disk_events(outcome);
             self.bases[case.base].disk_events.fetch_max(events, Relaxed);
         }
     }
@@ -612,6 +612,11 @@ impl<'a> Base<'a> {
         document["gst"] = json!("auto");
         [start, span]
     }
+}
+
+/// How many disk events a run of machines has had. Their first mark counts those, and any others are goals of their programs.
+pub(super) fn disk_events(outcome: &Outcome) -> u64 {
+    outcome.marks.first().map_or(0, |(_, count)| *count)
 }
 
 #[cfg(test)]

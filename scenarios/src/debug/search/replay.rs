@@ -259,7 +259,7 @@ impl Search<'_> {
         calm["fault"] = json!([]);
         let marks: u64 = build(&calm).map_or(0, |point| {
             let outcome = guarded(point.simulation.as_ref(), saved.scenario.seeds.get(0));
-            outcome.marks.iter().map(|(_, count)| *count).sum()
+            super::cases::disk_events(&outcome)
         });
 
         let mut variants = vec![document.clone()];

@@ -1,0 +1,43 @@
+//! What real programs expect of some run: the patterns of `sometimes`, and assertions that must be reached or be true.
+//!
+//! Each is a coverage mark that the protocol does not list. Runs that miss one have not tested what its author meant them to.
+
+use records::aggregate::Aggregate;
+
+use super::{Answer, Found};
+use crate::base::diagnostic::clean;
+use crate::load::expect::Claim;
+use crate::load::point::Point;
+
+/// A message names so many.
+const MOST_NAMED: usize = 5;
+
+/// Takes back that the runs are sound, if none of them has reached some goal.
+pub(super) fn corrected(
+    found: Found,
+    claim: &Claim,
+    point: &Point,
+    aggregate: &Aggregate,
+) -> Found {
+    let is_pass = found.answer == Answer::Holds && matches!(claim, Claim::Sound { .. });
+    if !is_pass || point.simulation.programs().is_none() {
+        return found;
+    }
+
+    let mut missed = Vec::new();
+    for (name, reached) in &aggregate.marks {
+        if reached.runs == 0 && point.entry.marks.iter().all(|mark| mark.name != *name) {
+            missed.push(clean(name));
+        }
+    }
+    if missed.len() > MOST_NAMED {
+        let more = missed.split_off(MOST_NAMED).len();
+        missed.push(format!("and {more} more"));
+    }
+
+    if missed.is_empty() {
+        return found;
+    }
+    let names = missed.join(", ");
+    Found::new(Answer::Open, format!("no run satisfied {names}; `test` draws more faults"))
+}
