@@ -1,6 +1,7 @@
 //! Safety and liveness over some runs, each with its own verdict.
 
 use records::aggregate::{Aggregate, Tested};
+use sim_core::durability::NO_LOST_WRITE;
 use sim_core::outcome::Verdict;
 
 use super::judged::properties;
@@ -54,7 +55,11 @@ impl Classes {
             }
         };
         // Some safety properties have nothing to check in most runs, such as those of keys that expire.
-        let safety = of_class(false).max_by_key(|(_, tested)| checked(tested)).map(standing);
+        let most_checked = of_class(false).max_by_key(|(_, tested)| checked(tested));
+        // A service that never answers again may have lost all its data.
+        let unread = of_class(false)
+            .find(|(name, tested)| stalled > 0 && *name == NO_LOST_WRITE && checked(tested) == 0);
+        let safety = unread.or(most_checked).map(standing);
         let liveness = of_class(true)
             .map(standing)
             .reduce(|one, next| if one == Standing::Pass { next } else { one });
