@@ -11,6 +11,7 @@ use sim_core::workload::Rate;
 
 use super::columns::{self, Cell, NEVER_RECOVERS, NO_OUTAGE, UNFINISHED};
 use super::estimate::is_cut_off;
+use super::evaluate::watch::Watch;
 use super::harm::{Amount, MISSED_VETO, SPLIT_VIEWS, meant, of_settings, sizes};
 use super::outage::{Apart, LostQuorum, Waits};
 use super::overload::is_overloaded;
@@ -83,6 +84,8 @@ pub(crate) enum Fact {
         is_of_writes: bool,
         /// The clients that were out for much longer, where that is worst.
         apart: Option<(Apart, usize)>,
+        /// The milliseconds between two requests, if a whole outage may lie between them.
+        long_pause: Option<f64>,
     },
     Figure {
         figure: Figure,
@@ -321,6 +324,7 @@ impl Experience {
                             .filter(|_| all.len() == 1),
                         is_of_writes,
                         apart,
+                        long_pause: runs.points.iter().find_map(|it| Watch::of(it).long_pause()),
                     });
                     if !is_quiet {
                         return;

@@ -121,6 +121,9 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
             let size = format!("{bound}{}", amount(SHARE, size));
             capitalised(&harm.present.replace("{}", &size)) + &labels.at(point)
         }
+        Fact::Violation { property: "no panic", extent } => {
+            format!("A program failed{}", spread(extent, labels))
+        }
         Fact::Violation { property, extent } => {
             format!("The property {property} was violated{}", spread(extent, labels))
         }
@@ -135,6 +138,10 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
         Fact::Weaker { property, point } => {
             format!("The property {property} is not guaranteed{}", labels.at(point))
         }
+        Fact::Outage { outage: Outage::None, apart: None, long_pause: Some(pause), .. } => {
+            let pause = crate::base::numbers::spoken(pause);
+            format!("No outage was seen, but clients ask only every {pause}")
+        }
         Fact::Outage { outage: Outage::None, apart: None, .. } => "No outage".to_owned(),
         Fact::Outage {
             outage: Outage::None,
@@ -148,7 +155,7 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
                 labels.at(point)
             )
         }
-        Fact::Outage { outage, failed, failed_kinds, is_of_writes, ref apart } => {
+        Fact::Outage { outage, failed, failed_kinds, is_of_writes, ref apart, .. } => {
             let mut words = match failed_share(failed, failed_kinds) {
                 Some(share) => format!("{share} failed"),
                 None => format!("No {}", if is_of_writes { "writes" } else { "answers" }),

@@ -40,6 +40,7 @@ fn only_a_stall_is_an_outage() {
             ("compare cassandra riak crash=n1 for=4s seeds=6", "Outage: none", "better"),
             ("pbft nodes=4 crash=n0 at=0s seeds=4", "No answers for", "No outage"),
             ("raft nodes=3 loss=25% seeds=4", "No answers for", "No outage"),
+            ("raft nodes=3 pause=n2 for=10ms rate=1/s seeds=4", "only every 1 s", "No answers"),
         ],
     );
 }

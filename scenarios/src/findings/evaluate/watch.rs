@@ -90,6 +90,13 @@ impl Watch {
         (!self.faults.is_empty()).then_some(self.end - self.start)
     }
 
+    /// The pause between two requests, if only a few of them can meet some fault.
+    pub(crate) fn long_pause(&self) -> Option<f64> {
+        const FEW: f64 = 4.0;
+        let mut lengths = self.faults.iter().filter_map(|(_, lasts)| *lasts);
+        lengths.any(|lasts| lasts < FEW * self.pause).then_some(self.pause)
+    }
+
     /// That a fault comes only after the last request.
     pub(crate) fn ends_before_a_fault(&self) -> Option<String> {
         let (late, _) = self.faults.iter().find(|(at, _)| *at > self.end)?;
