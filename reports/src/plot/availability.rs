@@ -339,7 +339,7 @@ impl<'a> View<'a> {
         let y = (&Scale::linear(0.0, 100.0, 1), name);
         let mut panel = Panel::new(sheet, rect, (time, Some("simulated time (s)")), y)?;
         if self.slices.iter().all(|slice| slice.leader_share.is_none()) {
-            return note(sheet, rect, "n/a: no leader in any run");
+            return note(sheet, rect, "n/a: no leader was reported");
         }
         let seconds = |row: &TimelineRow| [row.t_ms / 1000.0, (row.t_ms + row.bucket_ms) / 1000.0];
         let shown = self.slices.iter().filter(|row| seconds(row)[0] < self.horizon);

@@ -155,13 +155,16 @@ fn stored_harms(side: &Side, first: &Point) -> Vec<Fact> {
 
 /// The labels of the sides. Values of one key of a protocol get that key, since `none` or `all` alone says nothing.
 fn names(sides: &[Side]) -> Vec<String> {
-    let has_label = |side: &Side, key: &str| {
-        side.about.as_ref().is_some_and(|about| about.settings["protocol"][key] == *side.label)
-    };
-    let first = sides[0].about.as_ref().and_then(|about| about.settings["protocol"].as_object());
-    let mut keys = first.into_iter().flat_map(|keys| keys.keys());
-    let is_name = |key: &str| ["kind", LABEL, RESOLVED_FROM].contains(&key);
-    let key = keys.find(|key| !is_name(key) && sides.iter().all(|side| has_label(side, key)));
+    // A file of machines has keys of its own below `vars`.
+    let key = ["/protocol", "/protocol/vars"].into_iter().find_map(|table| {
+        let has_label = |side: &Side, key: &str| {
+            let table = side.about.as_ref().and_then(|about| about.settings.pointer(table));
+            table.is_some_and(|table| table[key] == *side.label)
+        };
+        let mut keys = sides[0].about.as_ref()?.settings.pointer(table)?.as_object()?.keys();
+        let is_name = |key: &str| ["kind", LABEL, RESOLVED_FROM].contains(&key);
+        keys.find(|key| !is_name(key) && sides.iter().all(|side| has_label(side, key)))
+    });
     let name = |side: &Side| key.map_or(side.label.clone(), |key| format!("{key}={}", side.label));
     sides.iter().map(name).collect()
 }

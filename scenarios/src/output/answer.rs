@@ -265,7 +265,12 @@ pub(super) const fn what_failed(verdict: Verdict) -> &'static str {
 fn failed(findings: &Findings<'_>) -> String {
     let clause = |&Failed { verdict, count, runs, point }: &Failed| {
         let at = point.map(|point| findings.labels.at(point)).unwrap_or_default();
-        format!("{} in {count} of {runs} run{}{at}", what_failed(verdict), plural(runs))
+        let has_programs = findings.plan.points.iter().all(|it| it.simulation.programs().is_some());
+        let what = match verdict {
+            Verdict::Panicked if has_programs => "a program failed",
+            _ => what_failed(verdict),
+        };
+        format!("{what} in {count} of {runs} run{}{at}", plural(runs))
     };
     findings.failed.iter().map(clause).collect::<Vec<_>>().join("; ")
 }

@@ -1,5 +1,7 @@
 //! Writes the tables of a sweep's folder.
 
+use std::collections::BTreeMap;
+
 use records::aggregate::Aggregate;
 use records::cells::write_row;
 use reports::cell::{number_cell, text_cell};
@@ -15,6 +17,7 @@ use crate::runs::plan::Plan;
 use crate::runs::results::{Folder, Lines, bytes, lines};
 use crate::runs::sweep::RunResult;
 use crate::runs::table::{FAILURES_HEADER, failure_rows, run_row, runs_header, series_rows};
+use crate::team::names::Names;
 
 /// Larger sweeps have no `throughput.csv` or `latency-over-time.csv`: nobody looks at each of their points over time.
 const MOST_LOADS: usize = 100;
@@ -29,6 +32,8 @@ pub struct Tables<'a> {
     /// The points of `throughput.csv` and `latency-over-time.csv`, each with the end of its load in nanoseconds, and the
     /// requests that one answer stands for.
     loads: Vec<(usize, [u64; 2])>,
+    /// The host names of the points that have machines.
+    hosts: BTreeMap<usize, Names>,
 }
 
 /// The rows of one run, in the order of [`Tables::grown`]. Any thread can make them.
@@ -110,7 +115,11 @@ impl<'a> Tables<'a> {
                 loads.push((index, [until.as_nanos(), point.client_batch().into()]));
             }
         }
-        Ok(Self { folder, grown, decisions, loads })
+        let mut hosts = BTreeMap::new();
+        for (index, point) in plan.points.iter().enumerate() {
+            hosts.extend(point.simulation.programs().map(|_| (index, point.names())));
+        }
+        Ok(Self { folder, grown, decisions, loads, hosts })
     }
 
     /// Adds the next run.
@@ -143,7 +152,7 @@ impl<'a> Tables<'a> {
     /// # Errors
     /// When the disk does not take them.
     pub fn finish(self, folds: &[Aggregate]) -> Result<(), Error> {
-        let Self { folder, mut grown, decisions, loads } = self;
+        let Self { folder, mut grown, decisions, loads, hosts } = self;
         if !loads.is_empty() {
             let rows = loads
                 .iter()
@@ -168,7 +177,10 @@ impl<'a> Tables<'a> {
             || {
                 grown.into_iter().try_for_each(Lines::finish)?;
                 write("service.csv", &ServiceRow::HEADER, service_rows)?;
-                write("faults.csv", &FaultRow::HEADER, fault_rows)
+                let rows = folds.iter().enumerate().flat_map(|(index, fold)| {
+                    fault_rows(&format!("p{index}"), fold, hosts.get(&index))
+                });
+                folder.write("faults.csv", &bytes(&FaultRow::HEADER, rows))
             },
         );
         first.and(second)
@@ -265,12 +277,13 @@ fn service_rows(point: &str, aggregate: &Aggregate) -> Vec<Vec<String>> {
     rows.collect()
 }
 
-fn fault_rows(point: &str, aggregate: &Aggregate) -> Vec<Vec<String>> {
+fn fault_rows(point: &str, aggregate: &Aggregate, hosts: Option<&Names>) -> Vec<Vec<String>> {
     let row = |fault: &records::aggregate::Scripted| {
+        let label = hosts.map_or_else(|| fault.label.clone(), |it| it.shown(&fault.label));
         vec![
             point.to_owned(),
             fault.kind.to_owned(),
-            text_cell(&fault.label).into_owned(),
+            text_cell(&label).into_owned(),
             number_cell(Some(fault.from_ms)),
             number_cell(fault.to_ms),
         ]

@@ -98,7 +98,7 @@ pub(crate) fn remedy(reason: &str) -> Option<&'static str> {
         }
         "groups_overlap" => "groups of a partition that share no node, whichever node leads",
         "vacuous" => "requests, and faults that have an effect",
-        "checker" => "fewer requests at once",
+        "checker" => "fewer requests at once: lower `rate`, or have fewer clients",
         "unrecoverable" => "fewer nodes that lose their state",
         "event_cap" => "more `limits.events`, or a shorter horizon",
         _ => return None,

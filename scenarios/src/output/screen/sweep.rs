@@ -185,7 +185,12 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
             Some(shown) if !failure.witness.is_empty() => {
                 let witness =
                     with_short_times(&with_options(&failure.witness, point, failure.seed));
-                clipped(&clean(&format!("{}: {witness}", shown.reason)), WITNESS)
+                // The reason of a panic is its message, which the witness has too.
+                let text = match failure.verdict {
+                    Verdict::Panicked => witness,
+                    _ => format!("{}: {witness}", shown.reason),
+                };
+                clipped(&clean(&text), WITNESS)
             }
             _ => clipped(&failure.what, 3 * WITNESS),
         };
