@@ -78,6 +78,14 @@ fn patterns_judge_the_output_which_stays_text() {
     desk.says(&format!("{test} sometimes=[\"am.job\"]"), 0, "PASS");
     desk.says(&format!("{test} sometimes=[\"leader\"]"), 20, "UNDECIDED");
 
+    let sweep = "sweep cluster.toml --seeds 0..2 --no-figures";
+    desk.says(&format!("{sweep} sometimes=[\"am.job\"]"), 0, "PASS");
+    desk.says(
+        &format!("{sweep} sometimes=[\"leader\"]"),
+        20,
+        "no run satisfied sometimes \"leader\"",
+    );
+
     desk.says(&format!("{test} never=[\"am.job\"] --junit out.xml"), 10, "I am job");
     let report = desk.text("out.xml");
     assert!(report.contains("&lt;b&gt;I am job") && !report.contains("<b>"), "{report}");
@@ -121,7 +129,8 @@ fn each_workload_passes_a_sound_server_and_fails_broken_ones() {
         if workload != "keys" {
             desk.says(&format!("{sweep} vars.bug=forgets"), 10, "FAIL");
         }
-        desk.says(&format!("{sweep} vars.bug=rejects"), 11, "FAIL");
+        let said = desk.says(&format!("{sweep} vars.bug=rejects"), 11, "FAIL");
+        assert!(workload == "keys" || !said.out.contains("safety held"), "{said:?}");
     }
 }
 
@@ -132,6 +141,7 @@ fn a_client_that_breaks_its_protocol_gets_a_clear_error() {
     for (bug, words) in [
         ("nonsense", "{nonsense, but that is no JSON"),
         ("hangs", "has not answered"),
+        ("spins", "has not answered"),
         ("exits", "c0 exited"),
         ("floods", "MiB"),
     ] {
@@ -154,12 +164,21 @@ fn operations_wait_for_the_setup() {
 }
 
 #[test]
+#[ignore = "needs /usr/bin/python3"]
+fn a_server_that_nobody_can_reach_is_no_failed_recovery() {
+    let words = "no operation has ever succeeded, and db0 listens on 127.0.0.1:7000";
+    let desk = desk_with("machines-loopback", CLUSTER);
+    desk.says("sweep cluster.toml --seeds 0..1 vars.bug=loopback", 11, words);
+}
+
+#[test]
 #[ignore = "long: needs Python"]
 fn assertions_fail_a_run_or_leave_the_test_undecided() {
     let desk = desk_with("machines-assertions", &CLUSTER.replace("register", "own"));
     let test = "test cluster.toml --seeds 0..1 search.faults=[]";
     desk.says(test, 0, "Without a catalogue, Synod cannot know");
     desk.says(&format!("{test} vars.bug=unreached"), 20, "\"in dead code\" was never reached");
+    desk.says("sweep cluster.toml --seeds 0..1 vars.bug=unreached", 20, "\"in dead code\"");
     desk.says("sweep cluster.toml --seeds 0..1 vars.bug=wrong", 10, "\"money is kept\" is false");
 }
 
@@ -175,10 +194,11 @@ fn a_sweep_of_machines_measures_the_outage_and_the_lost_writes() {
         let chart = desk.text(&format!("kept/latest/figures/fig-{name}.svg"));
         assert!(chart.contains("Computing takes no time"), "{name}");
     }
-    desk.says(&format!("{sweep} rpo=0 vars.bug=forgets"), 10, "acknowledged writes were lost");
+    assert!(desk.text("kept/latest/faults.csv").contains("db0"));
+    desk.says(&format!("{sweep} rpo=0 vars.bug=forgets"), 10, "were lost in all 2 runs");
 
     let compare = "compare cluster.toml --seeds 0..2 vars.bug=none,other crash=db0 for=2s";
-    desk.says(&format!("{compare} --chart both.svg"), 0, "other");
+    desk.says(&format!("{compare} --chart both.svg"), 0, "bug=other");
     assert!(desk.text("both.svg").contains("Computing takes no time"));
 }
 
@@ -288,4 +308,18 @@ fn the_file_of_etcd_passes_and_finds_the_stale_read() {
 
     desk.says("test cluster.toml vars.serializable=true", 10, "and shrunk to");
     desk.says("test cluster.synod/linearizability.toml", 10, "linearizability");
+}
+
+#[test]
+#[ignore = "long: needs nats-server, Python and pip"]
+fn the_file_of_nats_passes_and_loses_messages_in_a_power_failure() {
+    let desk = Desk::new("machines-nats");
+    copy(&desk, "nats", &["cluster.toml", "client.py"]);
+    let text = desk.text("cluster.toml");
+    let commands = Vec::from_iter(text.lines().filter_map(|line| line.strip_prefix("#   ")));
+    let status = Command::new("sh").args(["-c", commands[0]]).current_dir(desk.path("")).status();
+    assert!(status.unwrap().success());
+
+    desk.says("test cluster.toml --seeds 0..2", 0, "PASS");
+    desk.says(commands[1].trim_start_matches("synod "), 10, "acknowledged writes");
 }

@@ -45,7 +45,7 @@ def serve() -> None:
         apply(state, json.loads(line))
     print("<b>serving</b> as", socket.gethostname())
 
-    listener = socket.create_server(("", 7000))
+    listener = socket.create_server(("127.0.0.1" if BUG == "loopback" else "", 7000))
     while True:
         with listener.accept()[0] as peer:
             try:
@@ -88,6 +88,8 @@ def work() -> None:
             time.sleep(1e6)
         while BUG == "floods":
             print("x" * 4000, end="")
+        while BUG == "spins":
+            line = (line + "x")[:9]
         if BUG == "computes":
             sum(range(10**12))
         if '"run"' in line:
