@@ -95,6 +95,28 @@ impl Cluster {
                 self.refuse(&format!("vars.{name}"), reason);
             }
         }
+        self.check_use_of_variables();
+    }
+
+    /// A misspelt variable would leave the intended one as it is, and the run would test something else.
+    fn check_use_of_variables(&mut self) {
+        let texts = serde_json::json!([self.keys.machine, self.keys.client]).to_string();
+        let (used, unused): (Vec<_>, Vec<_>) = self
+            .keys
+            .vars
+            .keys()
+            .cloned()
+            .partition(|name| texts.contains(&format!("{{{{{name}}}}}")));
+
+        for name in unused {
+            let mut reason = format!(
+                "no command, variable or file has `{{{{{name}}}}}`, so it would change nothing"
+            );
+            if !used.is_empty() {
+                reason += &format!("; they have {}", used.join(", "));
+            }
+            self.refuse(&format!("vars.{name}"), reason);
+        }
     }
 
     fn values(&self, host: &str, index: u32, node: usize) -> Values {
