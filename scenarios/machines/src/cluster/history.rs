@@ -222,6 +222,9 @@ impl History {
 
     /// The read of a set at each host is judged alone, since replicas may differ in a value that nobody acknowledged.
     fn judge_all(&self, model: &str) -> Result<bool, Witness> {
+        if self.operations.iter().any(|it| it.request == Request::Dequeue) {
+            return self.judge_queue(model);
+        }
         let is_read = |place: usize| self.operations[place].request == Request::ReadAll;
         if !(0..self.operations.len()).any(is_read) {
             return self.judge(model, |_| true);
@@ -232,6 +235,31 @@ impl History {
             if is_read(read) && operation.result().is_some() {
                 is_decided &= self.judge(model, |place| place == read || !is_read(place))?;
             }
+        }
+        Ok(is_decided)
+    }
+
+    /// A queue is emptied only in the end, so each pair of concurrent enqueues would double the orders to try. But one client
+    /// empties it. So a value is out of order only if it is so beside the one, of those before it, that was enqueued last.
+    fn judge_queue(&self, model: &str) -> Result<bool, Witness> {
+        let (mut enqueued, mut values) = (BTreeMap::new(), Vec::new());
+        for operation in &self.operations {
+            match operation.request {
+                Request::Enqueue(value) => _ = enqueued.insert(value, operation.began),
+                Request::Dequeue => values.extend(operation.result().and_then(Json::as_u64)),
+                _ => {}
+            }
+        }
+
+        let (mut is_decided, mut latest) = (true, None);
+        for value in values {
+            let is_of_pair = |other: u64| other == value || Some(other) == latest;
+            is_decided &= self.judge(model, |place| match &self.operations[place] {
+                Operation { request: Request::Enqueue(other), .. } => is_of_pair(*other),
+                // That it was found empty concerns every value.
+                other => other.result().is_some_and(|found| found.as_u64().is_none_or(is_of_pair)),
+            })?;
+            latest = latest.into_iter().chain([value]).max_by_key(|it| enqueued.get(it));
         }
         Ok(is_decided)
     }
