@@ -425,9 +425,10 @@ impl Aggregate {
 }
 
 /// Whether a metric is a time. Those of unsafe runs are not pooled with those of other runs: a wrong answer can
-/// be fast.
+/// be fast. The span of lost writes is the size of a violation, and so none.
 pub fn is_time(metric: &str) -> bool {
-    metric.ends_with("_ms") || metric == OUTAGE
+    let is_size = metric == sim_core::meaning::Described::LOST_SPAN.metric.name;
+    metric.ends_with("_ms") && !is_size || metric == OUTAGE
 }
 
 /// The horizon at which liveness is checked in a run with these faults, if the scenario says how

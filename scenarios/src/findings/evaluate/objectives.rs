@@ -29,7 +29,7 @@ fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> Found {
     let loss = Loss::of(point, aggregate);
     let measured = aggregate.samples.get(LOST_SPAN).map_or(0, |sample| sample.len() as u64);
     if point.simulation.programs().is_some() && loss.millis() <= limit {
-        // A run that violates safety gives no sample of the span.
+        // A run ends at the first host that lacks writes, so the span may be longer.
         if loss::has_occurred(aggregate) {
             let answer = if limit > 0.0 { Answer::Open } else { Answer::Broken(12) };
             return Found::new(answer, "acknowledged writes were lost");
