@@ -219,9 +219,10 @@ fn write_latency(point: &Point, crosses_regions: bool) -> f64 {
 /// The longest pause between two requests. After a request that was lost or sent to a dead node, only the next one can
 /// show that the service is up.
 fn longest_pause(point: &Point) -> Option<f64> {
-    const MEAN_PAUSES: f64 = 12.0;
+    // Real programs get few runs and few requests. The longest pause of many would hide a whole election.
+    let mean_pauses = if point.simulation.programs().is_some() { 4.0 } else { 12.0 };
     let load = point.simulation.workload();
-    let pause = MEAN_PAUSES * load.rate?.interval(point.client_batch()).as_millis_f64();
+    let pause = mean_pauses * load.rate?.interval(point.client_batch()).as_millis_f64();
     Some(pause.min(load.deadline.unwrap_or(load.timeout).as_millis_f64() / 2.0))
 }
 

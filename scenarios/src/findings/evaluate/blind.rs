@@ -47,7 +47,7 @@ pub(super) fn corrected(
                 idle_fault(point, aggregate).or_else(|| unseen_loss(room(limit), point, &watch()))
             }),
             Watched::Outage => max.and_then(|limit| {
-                let missed = watch().misses_an_outage(limit, room(limit));
+                let missed = watch().misses_an_outage(limit, room(limit) * luck(point, runs));
                 missed
                     .or_else(|| idle_fault(point, aggregate))
                     .or_else(|| crash_before_start(point, aggregate))
@@ -67,6 +67,11 @@ pub(super) fn corrected(
         Some(reason) => Found { answer: Answer::Open, note: format!(", but {reason}"), ..found },
         None => with_later_failover(found, (metric.name, max), aggregate),
     }
+}
+
+/// The share of a margin on which so many runs can rely. Pauses at a `rate` are drawn, and one in twenty is three times the mean.
+fn luck(point: &Point, runs: u64) -> f64 {
+    if point.simulation.programs().is_some() { (runs as f64 / 3.0).min(1.0) } else { 1.0 }
 }
 
 fn values<'a>(aggregate: &'a Aggregate, metric: &str) -> impl Iterator<Item = &'a Observation> {
