@@ -161,7 +161,9 @@ pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searc
     if found.counterexample.is_some() || found.difference.is_some() {
         tell_failure(&mut searched, scenario, &found, options)?;
     } else {
-        tell_pass(&mut searched, scenario, (&found, &evidence), options.interrupted.load(Relaxed));
+        let draws_faults = task.faults.as_ref().is_none_or(|faults| !faults.is_empty());
+        let is_interrupted = options.interrupted.load(Relaxed);
+        tell_pass(&mut searched, scenario, (&found, &evidence), [draws_faults, is_interrupted]);
     }
     searched.suite.seconds = watch.seconds();
     Ok(searched)
@@ -265,7 +267,7 @@ fn tell_pass(
     searched: &mut Searched,
     scenario: &Scenario,
     (found, evidence): (&Found, &Evidence),
-    is_interrupted: bool,
+    [draws_faults, is_interrupted]: [bool; 2],
 ) {
     let Found { runs, undecided, replayed, simulated, .. } = *found;
     let suite = &mut searched.suite;
@@ -283,6 +285,10 @@ fn tell_pass(
         (is_interrupted, format!("it was interrupted after {runs} runs")),
         (runs == 0 && replayed == 0 && !is_interrupted, "it made no run".to_owned()),
         (runs > 0 && found.known == runs, "no run was without a known failure".to_owned()),
+        (
+            runs > 0 && draws_faults && !summary::has_met_a_fault(evidence, found),
+            format!("no fault reached the programs in {runs} runs; make more"),
+        ),
         (undecided * 2 > runs, of_undecided.clone()),
     ];
     for (_, reason) in open.into_iter().filter(|(is_open, _)| *is_open) {

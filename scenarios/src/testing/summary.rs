@@ -33,6 +33,12 @@ fn kinds(evidence: &Evidence, found: &Found) -> [Vec<(&'static str, u64)>; 2] {
     [reached, untried]
 }
 
+/// Whether a fault of any kind has reached the code.
+pub(super) fn has_met_a_fault(evidence: &Evidence, found: &Found) -> bool {
+    let [reached, _] = kinds(evidence, found);
+    !reached.is_empty()
+}
+
 /// Why a pass shows less than it seems to.
 pub fn warnings(evidence: &Evidence, found: &Found) -> Vec<String> {
     let (runs, mut warnings) = (found.runs, Vec::new());
