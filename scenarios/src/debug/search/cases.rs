@@ -598,7 +598,9 @@ impl<'a> Base<'a> {
         }
         for (key, value) in load {
             let path = format!("workload.{key}");
-            if !(self.is_set)(&path) {
+            let is_of_machines =
+                key == "clients" && document["protocol"]["client"]["count"].is_number();
+            if !(self.is_set)(&path) && !is_of_machines {
                 set(document, &path, value);
                 drawn.push(path);
             }

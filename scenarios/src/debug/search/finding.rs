@@ -69,7 +69,11 @@ impl Search<'_> {
         origin.files = observer.files(&case.point);
         let table = origin.table();
         let text = shrink::draft(&case.point, case.seed, &whole) + &table;
-        let file = self.request.corpus.add(&whole.failure.reason, &text);
+        // The reason of a program that fails is a whole sentence.
+        let is_of_program = case.point.simulation.programs().is_some()
+            && whole.failure.verdict == sim_core::outcome::Verdict::Panicked;
+        let name = if is_of_program { "program-fails" } else { &whole.failure.reason };
+        let file = self.request.corpus.add(name, &text);
         finding.kept = Some(Kept { shrunk: whole, drawn: case.drawn.clone(), text, file });
         observer.found(finding);
 
