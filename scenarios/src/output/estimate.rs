@@ -245,6 +245,10 @@ impl<'a> Estimator<'a> {
         if now.seconds < SETTLED_SECONDS || now.made as f64 + now.running == 0.0 {
             return false;
         }
+        // The boots of real programs take much time and few events, so only a whole run tells their pace.
+        if now.made == 0 && self.first.is_some_and(|it| it.simulation.programs().is_some()) {
+            return false;
+        }
         if now.seconds < 2.0 * self.settled.get_or_insert(*now).seconds {
             return false;
         }
