@@ -59,6 +59,7 @@ fn a_mistake_in_a_file_of_machines_quotes_its_line() {
         ("\"register\"", "\"regster\"", "workload = \"regster\""),
         ("py server", "py {{hots}}", "py {{hots}}"),
         ("py server", "py server > log", "server > log"),
+        ("[vars]", "[vars]\nbgu = 1", "no command, variable or file has `{{bgu}}`"),
         ("[vars]", "never = [\"(\"]\n[vars]", "never = [\"(\"]"),
     ] {
         let desk = desk_with("machines-mistake", &CLUSTER.replacen(right, wrong, 1));
@@ -84,6 +85,12 @@ fn patterns_judge_the_output_which_stays_text() {
         &format!("{sweep} sometimes=[\"leader\"]"),
         20,
         "no run satisfied sometimes \"leader\"",
+    );
+
+    desk.says(
+        "test cluster.toml --seeds 0..1 search.faults=[\"disk-fail\"]",
+        20,
+        "no fault reached",
     );
 
     desk.says(&format!("{test} never=[\"am.job\"] --junit out.xml"), 10, "I am job");
@@ -132,6 +139,15 @@ fn each_workload_passes_a_sound_server_and_fails_broken_ones() {
         let said = desk.says(&format!("{sweep} vars.bug=rejects"), 11, "FAIL");
         assert!(workload == "keys" || !said.out.contains("safety held"), "{said:?}");
     }
+}
+
+#[test]
+#[ignore = "long: needs Python"]
+fn a_busy_queue_is_decided_and_must_keep_its_order() {
+    let desk = desk_with("machines-queue", &CLUSTER.replace("register", "queue"));
+    let sweep = "sweep cluster.toml --seeds 0..1 client.count=4 rate=60/s --verify=0%";
+    desk.says(sweep, 0, "PASS");
+    desk.says(&format!("{sweep} vars.bug=reorders"), 10, "Not linearizable");
 }
 
 #[test]
@@ -190,6 +206,7 @@ fn a_sweep_of_machines_measures_the_outage_and_the_lost_writes() {
     desk.says(&format!("{sweep} rto<1s"), 12, "omputing takes no time");
     desk.says(&format!("{sweep} rto<3s rpo=0 -o kept"), 0, "PASS");
     desk.says("report kept/latest", 0, "");
+    desk.says("sweep cluster.toml --seeds 0..1 crash=db0 for=2s rto<2.1s", 20, "may miss more");
     for name in ["availability-p0", "latency-cdf", "summary", "verdicts"] {
         let chart = desk.text(&format!("kept/latest/figures/fig-{name}.svg"));
         assert!(chart.contains("Computing takes no time"), "{name}");

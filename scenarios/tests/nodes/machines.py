@@ -24,7 +24,8 @@ def apply(state: dict[str, Any], operation: Operation) -> Any:
     elif kind == "read":
         return state.get(operation["key"]) if "key" in operation else state.get("all", [])
     elif kind == "dequeue":
-        return state["all"].pop(0) if state.get("all") else None
+        is_swapped = BUG == "reorders" and len(state.get("all", [])) == 50
+        return state["all"].pop(20 * is_swapped) if state.get("all") else None
     elif kind == "txn":
         for step in value:
             values = state.setdefault(step[1], [])
