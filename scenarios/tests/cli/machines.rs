@@ -297,7 +297,7 @@ fn the_tutorial_of_machines_holds() {
         rest = rest.split_once(part).unwrap_or_else(|| panic!("no `{part}` in {story}")).1;
     }
     assert!(desk.text("results/cluster/failure/history.jsonl").contains("\"write\""));
-    desk.says("trace cluster.synod/linearizability.toml", 10, "they need a sync of the directory");
+    desk.says("trace cluster.synod/linearizability.toml", 0, "they need a sync of the directory");
 
     let rename = r#"check(os.Rename("value.new", "value"))"#;
     desk.put(
