@@ -331,6 +331,8 @@ pub trait Programs {
     fn memory(&self) -> u64;
     /// Ends the process and the test, because it has used more.
     fn exhaust_memory(&self);
+    /// Whether [`ends_after`](Self::ends_after) ends a thread that never makes a call.
+    fn limits_work(&self) -> bool;
     /// Hears for how long a thread has run without a call. Returns whether it has ended the process for that.
     fn ends_after(&self, computed: Duration) -> bool;
     /// Hears that the program was told that its kernel lacks a feature.

@@ -157,13 +157,14 @@ fn a_client_that_breaks_its_protocol_gets_a_clear_error() {
     for (bug, words) in [
         ("nonsense", "{nonsense, but that is no JSON"),
         ("hangs", "has not answered"),
-        ("spins", "has not answered"),
         ("exits", "c0 exited"),
         ("floods", "MiB"),
     ] {
         desk.says(&format!("sweep cluster.toml --seeds 0..1 vars.bug={bug}"), 70, words);
     }
-    desk.says("test cluster.toml vars.bug=computes work_limit=1s", 3, "work_limit");
+    for bug in ["computes", "spins"] {
+        desk.says(&format!("test cluster.toml vars.bug={bug} work_limit=1s"), 3, "work_limit");
+    }
 }
 
 #[test]

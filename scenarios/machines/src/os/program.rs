@@ -194,6 +194,10 @@ impl Programs for Thread {
         self.give_up(&format!("has used more than the {mebibytes} MiB of memory that its machine has; `{key}` sets that"));
     }
 
+    fn limits_work(&self) -> bool {
+        self.machine().system().cluster.is_some()
+    }
+
     fn ends_after(&self, computed: Duration) -> bool {
         let Some(cluster) = &self.machine().system().cluster else { return false };
         let limit = cluster.work_limit();

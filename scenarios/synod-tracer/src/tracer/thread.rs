@@ -186,7 +186,12 @@ impl Thread {
                     if self.os.ends_after(TICK_TIME * ticks as u32) {
                         return Reason::OutOfTime;
                     }
-                    probe = Plan::after(ticks, lock(&self.process.threads).len() == 1);
+
+                    // A probe finds a long loop only by chance. The limit ends that of a single thread in every run.
+                    let is_alone = lock(&self.process.threads).len() == 1;
+                    if !is_alone || !self.os.limits_work() {
+                        probe = Plan::after(ticks, is_alone);
+                    }
                 }
                 Stop::Signal(SIGSEGV) if let Some(instruction) = self.emulate(now) => {
                     counter_reads += u32::from(instruction == Emulated::Counter);
