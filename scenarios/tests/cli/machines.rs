@@ -151,6 +151,15 @@ fn a_busy_queue_is_decided_and_must_keep_its_order() {
 }
 
 #[test]
+#[ignore = "long: needs Python"]
+fn a_dequeue_without_an_answer_excuses_only_the_value_that_was_next() {
+    let desk = desk_with("machines-dequeue", &CLUSTER.replace("register", "queue"));
+    let sweep = "sweep cluster.toml --seeds 0..1 --verify=0%";
+    desk.says(&format!("{sweep} vars.bug=drops"), 0, "PASS");
+    desk.says(&format!("{sweep} vars.bug=skips"), 10, "lacks 1 of the acknowledged writes");
+}
+
+#[test]
 #[ignore = "needs /usr/bin/python3"]
 fn a_client_that_breaks_its_protocol_gets_a_clear_error() {
     let desk = desk_with("machines-clients", CLUSTER);

@@ -24,6 +24,11 @@ def apply(state: dict[str, Any], operation: Operation) -> Any:
     elif kind == "read":
         return state.get(operation["key"]) if "key" in operation else state.get("all", [])
     elif kind == "dequeue":
+        state["dequeues"] = state.get("dequeues", 0) + 1
+        if state["dequeues"] == {"skips": 1, "drops": 5}.get(BUG):
+            del state["all"][0]
+        if state["dequeues"] == 5 and BUG in ("skips", "drops"):
+            raise KeyError("no answer")
         is_swapped = BUG == "reorders" and len(state.get("all", [])) == 50
         return state["all"].pop(20 * is_swapped) if state.get("all") else None
     elif kind == "txn":

@@ -128,16 +128,53 @@ impl History {
     pub(super) fn missed_by(&self, place: usize, value: &Json) -> BTreeMap<u64, Time> {
         let Operation { request, began, .. } = &self.operations[place];
         let mut found = BTreeSet::from_iter(request.found(value));
-        let mut unanswered = 0;
-        for earlier in self.operations.iter().filter(|it| it.request == Request::Dequeue) {
+        for earlier in self.dequeues() {
             found.extend(earlier.result().and_then(Json::as_u64));
-            unanswered += usize::from(matches!(earlier.end, Some((_, Answer::Info(_)))));
         }
 
-        // Each dequeue without an answer may have taken one.
-        let missed =
-            self.acknowledged.iter().filter(|(value, at)| *at < began && !found.contains(value));
-        missed.skip(unanswered).map(|(value, at)| (*value, *at)).collect()
+        let mut missed = self.acknowledged.clone();
+        missed.retain(|value, at| *at < *began && !found.contains(value));
+        self.excuse_taken(&mut missed);
+        missed
+    }
+
+    fn dequeues(&self) -> impl Iterator<Item = &Operation> {
+        self.operations.iter().filter(|it| it.request == Request::Dequeue)
+    }
+
+    /// Removes the values that dequeues without an answer may have taken. Each takes one, and only while that is the oldest.
+    fn excuse_taken(&self, missed: &mut BTreeMap<u64, Time>) {
+        let mut enqueued = BTreeMap::new();
+        for operation in &self.operations {
+            if let Request::Enqueue(value) = operation.request {
+                enqueued.insert(value, operation.began);
+            }
+        }
+
+        // Each answer shows that all values were gone at its end which had been acknowledged before some earlier time.
+        let (mut unanswered, mut answers) = (Vec::new(), Vec::new());
+        for dequeue in self.dequeues() {
+            match &dequeue.end {
+                Some((_, Answer::Info(_))) => unanswered.push(dequeue.began),
+                Some((end, Answer::Ok(value))) => {
+                    let of_value = value.as_u64().and_then(|it| enqueued.get(&it));
+                    answers.push((*of_value.unwrap_or(&dequeue.began), *end));
+                }
+                _ => {}
+            }
+        }
+
+        // An older value has to be gone no later than a newer one, so it gets the earlier dequeue.
+        let mut oldest_first = Vec::from_iter(missed.iter().map(|(value, at)| (*at, *value)));
+        oldest_first.sort_unstable();
+        let mut unanswered = unanswered.into_iter().peekable();
+        for (acknowledged, value) in oldest_first {
+            let overtakes = answers.iter().filter(|(since, _)| acknowledged < *since);
+            let gone = overtakes.map(|(_, end)| *end).min();
+            if unanswered.next_if(|began| gone.is_none_or(|gone| *began < gone)).is_some() {
+                missed.remove(&value);
+            }
+        }
     }
 
     pub(super) fn read_back(&mut self, missed: BTreeMap<u64, Time>, host: &str) {
