@@ -87,6 +87,10 @@ fn patterns_judge_the_output_which_stays_text() {
         "no run satisfied sometimes \"leader\"",
     );
 
+    desk.put("expects.toml", format!("{JOB}[[expect]]\nverdict = \"pass\"\n"));
+    let expects = sweep.replace("cluster", "expects");
+    desk.says(&format!("{expects} sometimes=[\"leader\"]"), 20, "no run satisfied");
+
     desk.says(
         "test cluster.toml --seeds 0..1 search.faults=[\"disk-fail\"]",
         20,
