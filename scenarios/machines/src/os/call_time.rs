@@ -54,7 +54,7 @@ impl Thread {
 
     fn count(&self, counter: &AtomicU64, batch: u64) {
         let Unpaid { since, calls, clock_reads, batches } = &self.unpaid;
-        let now = || self.process.scheduler.now().as_nanos() as u64;
+        let now = || self.tree.scheduler.now().as_nanos() as u64;
         if since.load(Relaxed) != now() {
             since.store(now(), Relaxed);
             for count in [calls, clock_reads, batches] {
@@ -78,16 +78,16 @@ impl Thread {
 
     /// Ends a write. On a busy machine its thread may now lose the processor for longer than an answer takes.
     pub(super) fn may_stall(&self) {
-        let (process, system) = (&self.process, self.machine().system());
+        let (tree, system) = (&self.tree, self.machine().system());
         let is_busy = system.has_stalls
-            && process.seed.is_multiple_of(2)
+            && tree.seed.is_multiple_of(2)
             && !self.machine().config().is_of_old_case();
         // A single thread has no other to race with.
-        if !is_busy || process.started.load(Relaxed) < 2 || std::thread::panicking() {
+        if !is_busy || tree.started.load(Relaxed) < 2 || std::thread::panicking() {
             return;
         }
 
-        let bits = Digest::of(&(process.seed, process.writes.fetch_add(1, Relaxed)));
+        let bits = Digest::of(&(tree.seed, tree.writes.fetch_add(1, Relaxed)));
         if bits.is_multiple_of(STALL_ODDS) {
             let time = Duration::from_nanos(
                 bits % (system.timescale().as_nanos() / STALLS_IN_A_TIMESCALE),
@@ -102,9 +102,9 @@ impl Thread {
         if self.is_kernel() || std::thread::panicking() && time == CALL_TIME {
             return;
         }
-        self.process.spending.fetch_add(1, Relaxed);
+        self.tree.spending.fetch_add(1, Relaxed);
         self.pause(time);
-        self.process.spending.fetch_sub(1, Relaxed);
-        self.process.spent.fetch_add(time.as_nanos() as u64, Relaxed);
+        self.tree.spending.fetch_sub(1, Relaxed);
+        self.tree.spent.fetch_add(time.as_nanos() as u64, Relaxed);
     }
 }

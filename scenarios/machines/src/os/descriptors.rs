@@ -19,9 +19,9 @@ use super::epoll::Epoll;
 use super::files::File;
 use super::interfaces::Netlink;
 use super::pipes::End;
-use super::process::Process;
 use super::socket::Socket;
 use super::threads::{MOST_GENERATED_BYTES, Thread};
+use super::tree::Tree;
 use crate::lock;
 
 /// What one or more descriptors stand for.
@@ -156,12 +156,12 @@ impl Thread {
     }
 
     pub(super) fn add(&self, kind: Kind, flags: i32) -> Result<Fd> {
-        lock(&self.process.descriptors)
+        lock(&self.tree.descriptors)
             .insert(Arc::new(Description { kind, flags: AtomicI32::new(flags) }), 0)
     }
 
     pub(super) fn description(&self, fd: Fd) -> Result<Arc<Description>> {
-        let mut table = lock(&self.process.descriptors);
+        let mut table = lock(&self.tree.descriptors);
         match table.get(fd) {
             Some(description) if matches!(description.kind, Kind::Real(3..)) => Err(opened_outside()),
             Some(description) => Ok(description),
@@ -204,8 +204,8 @@ impl Thread {
 
 /// Wakes the runtime of another node, if that still runs. Nodes that share a channel of tokio call each other's wakers.
 fn wake_foreign(fd: Fd) {
-    for process in Process::all() {
-        if let Some(description) = lock(&process.descriptors).get(fd)
+    for tree in Tree::all() {
+        if let Some(description) = lock(&tree.descriptors).get(fd)
             && let Kind::Counter(counter) = &description.kind
         {
             lock(counter).add(1);
@@ -257,7 +257,7 @@ impl Descriptors for Thread {
     fn close(&self, fd: Fd) -> Result {
         self.pass_real(fd)?;
         // A waker of another node or run may close what that had.
-        let Some(closed) = lock(&self.process.descriptors).place(fd).map(Option::take) else {
+        let Some(closed) = lock(&self.tree.descriptors).place(fd).map(Option::take) else {
             return if self.is_of_program() { Err(Errno(EBADF)) } else { Ok(()) };
         };
         match Arc::into_inner(closed.ok_or(Errno(EBADF))?).map(|last| last.kind) {
@@ -272,7 +272,7 @@ impl Descriptors for Thread {
             return self.add(Kind::Real(fd), O_RDWR);
         }
         let description = self.description(fd)?;
-        lock(&self.process.descriptors).insert(description, lowest)
+        lock(&self.tree.descriptors).insert(description, lowest)
     }
 
     fn flags(&self, fd: Fd) -> Result<i32> {
@@ -294,13 +294,13 @@ impl Descriptors for Thread {
     }
 
     fn timer(&self, clock: Clock, flags: i32) -> Result<Fd> {
-        self.add(Kind::Counter(lock(&self.process.timers).add(clock)), flags)
+        self.add(Kind::Counter(lock(&self.tree.timers).add(clock)), flags)
     }
 
     fn schedule(&self, fd: Fd, new: Option<Schedule>, is_absolute: bool) -> Result<Schedule> {
         let Kind::Counter(timer) = &self.description(fd)?.kind else { return Err(Errno(EINVAL)) };
         let clock = lock(timer).clock.ok_or(Errno(EINVAL))?;
-        let (reading, now) = (self.now(clock), self.process.scheduler.now());
+        let (reading, now) = (self.now(clock), self.tree.scheduler.now());
 
         let before = lock(timer).schedule(now);
         if let Some(new) = new {
@@ -343,7 +343,7 @@ impl Descriptors for Thread {
     fn watch(&self, epoll: Fd, operation: i32, fd: Fd, interest: Option<epoll_event>) -> Result {
         let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
         let Some(interest) = interest else { return epoll.remove(fd) };
-        let own = lock(&self.process.descriptors).get(fd);
+        let own = lock(&self.tree.descriptors).get(fd);
         let watched = own.map_or_else(|| self.description(fd), Ok)?;
         match watched.kind {
             Kind::File(_) | Kind::Null => Err(Errno(EPERM)),

@@ -95,7 +95,7 @@ impl Thread {
     }
 
     fn for_each_file(&self, action: impl Fn(&mut File)) {
-        for description in lock(&self.process.descriptors).descriptions() {
+        for description in lock(&self.tree.descriptors).descriptions() {
             if let Kind::File(file) = &description.kind {
                 action(&mut lock(file));
             }
@@ -220,7 +220,7 @@ impl Thread {
     }
 
     fn set_attributes_of_new(&self, identity: u64, mode: u32) {
-        let owner = self.process.program.as_ref().map(|it| lock(&it.identity).map(|ids| ids[1]));
+        let owner = self.tree.program.as_ref().map(|it| lock(&it.identity).map(|ids| ids[1]));
         self.set_attribute(identity, |own| {
             (own.mode, own.owner) = (Some(mode & !S_IFMT & !UMASK), owner);
         });
@@ -501,7 +501,7 @@ impl Files for Thread {
             if file.position == 0 {
                 // A real listing has no order either.
                 file.names = Vec::from_iter(self.possible_names_in(&file.open.path));
-                file.names.sort_by_cached_key(|name| Digest::of(&(self.process.seed, name)));
+                file.names.sort_by_cached_key(|name| Digest::of(&(self.tree.seed, name)));
                 file.names.splice(0..0, [".".into(), "..".into()]);
             }
             while let Some(name) = file.names.get(file.position as usize) {

@@ -12,8 +12,8 @@ use synod_tracer::Error::Errno;
 use synod_tracer::libc::EAGAIN;
 use synod_tracer::{Futex, Result};
 
-use super::process::OUTSIDE_LOCK_TIME;
 use super::threads::Thread;
+use super::tree::OUTSIDE_LOCK_TIME;
 use crate::lock;
 
 static FUTEXES: Mutex<Futexes> = Mutex::new(Futexes {
@@ -48,7 +48,7 @@ impl Futexes {
 
 impl Thread {
     fn futexes(&self) -> MutexGuard<'_, Futexes> {
-        lock(self.process.program.as_ref().map_or(&FUTEXES, |program| &program.futexes))
+        lock(self.tree.program.as_ref().map_or(&FUTEXES, |program| &program.futexes))
     }
 
     pub(super) fn wait_at(&self, futex: &Futex<'_>, timeout: Option<Duration>) -> Result {

@@ -58,7 +58,7 @@ impl Thread {
         let Kind::File(file) = &own.kind else { return Err(Errno(EINVAL)) };
         let identity = lock(file).identity();
 
-        for other in lock(&self.process.descriptors).descriptions() {
+        for other in lock(&self.tree.descriptors).descriptions() {
             if let Kind::File(file) = &other.kind
                 && lock(file).identity() == identity
             {

@@ -23,7 +23,7 @@ impl Thread {
     }
 
     pub(super) fn real_mappings(&self) -> Result<Vec<Mapping>> {
-        let program = self.process.program.as_ref();
+        let program = self.tree.program.as_ref();
         Ok(Mapping::all(program.map_or_else(std::process::id, |program| program.real_id))?)
     }
 

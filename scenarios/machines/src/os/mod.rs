@@ -1,12 +1,12 @@
 //! The operating system that a node's code meets when it calls libc.
 //!
-//! Each start of a node is a `Process` of real threads, of which the first runs an ordinary tokio runtime. Only one thread runs at a
+//! Each start of a node is a `Tree` of real threads, of which the first runs an ordinary tokio runtime. Only one thread runs at a
 //! time, and only during a step of the kernel. A call that would block hands the turn on, and once all threads wait,
 //! the kernel learns their next deadline. Sockets and files are those of the `Machine`. If the node executes a program, each
 //! thread stands for one of a real process instead.
 
 mod scheduler;
-mod process;
+mod tree;
 mod threads;
 mod call_time;
 mod futex;

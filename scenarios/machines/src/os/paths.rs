@@ -49,7 +49,7 @@ impl Thread {
     /// The real path, unless the node has replaced it.
     fn real(&self, key: &Path) -> Option<PathBuf> {
         let is_hidden = self.machine().lock().disk.image.hides(key);
-        match &self.process.program {
+        match &self.tree.program {
             _ if key == CGROUPS || is_hidden => None,
             // The real files there tell of the test's process and of the real machine, and change all the time.
             Some(program) if is_described(key) => {
@@ -61,7 +61,7 @@ impl Thread {
 
     /// Whether a path belongs to the system, or to the runtime or the libraries of a program. Stories and notes leave those out.
     fn is_installed(&self, key: &Path) -> bool {
-        let Some(program) = &self.process.program else { return false };
+        let Some(program) = &self.tree.program else { return false };
         let bin = program.executable.parent().filter(|folder| folder.ends_with("bin"));
         let prefix = bin.and_then(Path::parent).filter(|prefix| prefix.parent().is_some());
         let is_of_library = |text: &str| {
@@ -169,7 +169,7 @@ impl Thread {
         let [created, modified] = [own.created, own.modified]
             .map(|time| Duration::from_nanos(time.unwrap_or(start).as_nanos()));
         let is_of_user = !key.has_root() || !is_of_system(key) && disk.image.hides(key);
-        let user = self.process.program.as_ref().filter(|_| is_of_user).map(|it| it.user);
+        let user = self.tree.program.as_ref().filter(|_| is_of_user).map(|it| it.user);
         let (mode, owner) = (own.mode.unwrap_or(mode), own.owner.or(user).unwrap_or_default());
         Status {
             kind: own.kind.unwrap_or(kind),

@@ -41,11 +41,11 @@ pub(super) struct Own {
 
 impl Thread {
     pub(super) fn is_of_program(&self) -> bool {
-        self.process.program.is_some()
+        self.tree.program.is_some()
     }
 
     pub(super) fn program(&self) -> &Own {
-        self.process.program.as_ref().expect("only a program makes this call")
+        self.tree.program.as_ref().expect("only a program makes this call")
     }
 
     pub(super) fn print(&self, stream: usize, bytes: &[u8]) {
@@ -115,7 +115,7 @@ impl Thread {
             _ => console.quote(cause == Cause::Panic),
         };
         self.machine().end(cause, format!("{sentence}{quote}"));
-        self.process.scheduler.is_halted.store(true, Relaxed);
+        self.tree.scheduler.is_halted.store(true, Relaxed);
     }
 }
 
@@ -160,7 +160,7 @@ impl Programs for Thread {
     fn duplicate_as(&self, fd: Fd, new: Fd) -> Result {
         self.description(fd)?;
         if fd != new {
-            lock(&self.process.descriptors).remove(new);
+            lock(&self.tree.descriptors).remove(new);
             self.duplicate(fd, new).map_err(|_| Errno(EBADF))?;
         }
         Ok(())

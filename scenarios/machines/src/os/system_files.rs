@@ -208,7 +208,7 @@ impl Thread {
     pub(super) fn system_names(&self, key: &Path) -> BTreeSet<OsString> {
         let Some(path) = self.with_self(key) else { return BTreeSet::new() };
         if path == DESCRIPTORS {
-            return lock(&self.process.descriptors)
+            return lock(&self.tree.descriptors)
                 .numbers()
                 .map(|fd| fd.to_string().into())
                 .collect();
@@ -302,12 +302,12 @@ impl Thread {
     /// The 52 fields of proc_pid_stat(5).
     fn process_text(&self) -> String {
         let (id, name) = (self.process_id(), self.real_text("comm"));
-        let started = self.reading(Clock::Monotonic) - self.process.scheduler.now();
+        let started = self.reading(Clock::Monotonic) - self.tree.scheduler.now();
         format!(
             "{id} ({}) R 1 {id} {id} 0 -1{} 20 0 {} 0 {} {} {}{}\n",
             name.trim_end(),
             " 0".repeat(9),
-            self.process.scheduler.count(),
+            self.tree.scheduler.count(),
             started.as_millis() / 10,
             RESIDENT << 10,
             RESIDENT / 4,
@@ -317,7 +317,7 @@ impl Thread {
 
     fn status_text(&self) -> String {
         let (id, name, threads) =
-            (self.process_id(), self.real_text("comm"), self.process.scheduler.count());
+            (self.process_id(), self.real_text("comm"), self.tree.scheduler.count());
         let [user, group] =
             self.identity().map(|[real, own, saved]| format!("{real}\t{own}\t{saved}\t{own}"));
         let sizes = ["VmPeak", "VmSize", "VmHWM", "VmRSS"]

@@ -9,8 +9,8 @@ use synod_tracer::enter;
 use tokio::runtime::{Builder, LocalOptions};
 use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 
-use super::process::Process;
 use super::threads::Thread;
+use super::tree::Tree;
 use crate::machine::Machine;
 use crate::runtime::{Input, Job, Runtime};
 
@@ -24,7 +24,7 @@ const NO_TRAP: &str = "this kernel cannot trap system calls, which needs x86-64 
 inline ones are real: the files, sleeps and locks of C code are not simulated, nor are those of rustix";
 
 struct Threaded {
-    process: Arc<Process>,
+    tree: Arc<Tree>,
     /// The kernel's view of the process. It calls wakers, which write to descriptors and wake futexes.
     kernel: Thread,
     /// `None` until the first job starts the main thread, and after a crash.
@@ -42,13 +42,13 @@ pub(crate) fn boot(machine: &Machine, seed: u64) -> Box<dyn Runtime> {
         }
     });
 
-    let process = Process::new(machine.clone(), seed, None);
-    Box::new(Threaded { kernel: Thread::of_kernel(&process), process, jobs: None })
+    let tree = Tree::new(machine.clone(), seed, None);
+    Box::new(Threaded { kernel: Thread::of_kernel(&tree), tree, jobs: None })
 }
 
 impl Threaded {
     fn start(&self) -> UnboundedSender<Job> {
-        let machine = &self.process.machine;
+        let machine = &self.tree.machine;
         let workers = machine
             .system()
             .workers
@@ -56,16 +56,16 @@ impl Threaded {
         let mut builder = workers.map_or_else(Builder::new_current_thread, with_workers);
         builder.enable_all().thread_keep_alive(POOL_KEEP_ALIVE);
         #[cfg(tokio_unstable)]
-        builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&self.process.seed.to_le_bytes()));
+        builder.rng_seed(tokio::runtime::RngSeed::from_bytes(&self.tree.seed.to_le_bytes()));
 
         let (sender, jobs) = mpsc::unbounded_channel();
         let thread = thread::Builder::new()
-            .name(self.process.machine.label().to_owned())
+            .name(self.tree.machine.label().to_owned())
             .stack_size(STACK_BYTES);
         enter(&self.kernel, || thread.spawn(move || main(builder, workers.is_some(), jobs)))
             .expect("the system gives a thread");
         assert!(
-            self.process.scheduler.has_threads(),
+            self.tree.scheduler.has_threads(),
             "the linker has not bound std to synod-test's libc functions"
         );
         sender
@@ -103,7 +103,7 @@ fn main(mut builder: Builder, has_workers: bool, mut jobs: UnboundedReceiver<Job
 
 impl Runtime for Threaded {
     fn step(&mut self, passed: Duration, input: Input<'_>) -> Option<Duration> {
-        self.process.advance(passed);
+        self.tree.advance(passed);
         match input {
             Input::Event(event) => enter(&self.kernel, event),
             Input::Line(_) | Input::Halt(_) => unreachable!("only programs get these"),
@@ -114,24 +114,23 @@ impl Runtime for Threaded {
                 self.jobs = Some(jobs);
             }
         }
-        self.process.run()
+        self.tree.run()
     }
 
     fn is_woken(&self) -> bool {
-        self.process.scheduler.has_ready()
+        self.tree.scheduler.has_ready()
     }
 }
 
 impl Drop for Threaded {
     fn drop(&mut self) {
-        let has_exited =
-            self.process.scheduler.is_halted.load(std::sync::atomic::Ordering::Relaxed);
+        let has_exited = self.tree.scheduler.is_halted.load(std::sync::atomic::Ordering::Relaxed);
         enter(&self.kernel, || self.jobs = None);
-        self.process.crash();
+        self.tree.crash();
 
         // An abandoned thread keeps the process for good, so that must keep little. The machine has wakers, the last of
         // which closes the descriptors of the runtime.
-        enter(&self.kernel, || self.process.machine.clear());
-        crate::lock(&self.process.descriptors).close_all(has_exited);
+        enter(&self.kernel, || self.tree.machine.clear());
+        crate::lock(&self.tree.descriptors).close_all(has_exited);
     }
 }

@@ -14,8 +14,8 @@ use synod_tracer::libc::{EINTR, EINVAL, EIO, ETIMEDOUT, pthread_t};
 use synod_tracer::{Clock, Ending, Futex, Os, Result, Threads, Turn, abandon_thread};
 
 use super::call_time::Unpaid;
-use super::process::{Phase, Process};
 use super::scheduler::Slot;
+use super::tree::{Phase, Tree};
 use crate::lock;
 use crate::machine::{Machine, draw, wait};
 use crate::supervisor::Cause;
@@ -45,7 +45,7 @@ const DELAY_ODDS: u64 = 4;
 const DELAY_POWERS: u64 = 12;
 
 pub(super) struct Thread {
-    pub(super) process: Arc<Process>,
+    pub(super) tree: Arc<Tree>,
     number: u64,
     slot: Arc<Slot>,
     pub(super) waker: Waker,
@@ -63,19 +63,19 @@ pub(super) struct Thread {
 }
 
 impl Thread {
-    pub(super) fn of_kernel(process: &Arc<Process>) -> Self {
-        Self::new(process, KERNEL)
+    pub(super) fn of_kernel(tree: &Arc<Tree>) -> Self {
+        Self::new(tree, KERNEL)
     }
 
-    fn new(process: &Arc<Process>, number: u64) -> Self {
-        let slot = process.scheduler.new_slot();
+    fn new(tree: &Arc<Tree>, number: u64) -> Self {
+        let slot = tree.scheduler.new_slot();
         Self {
-            process: Arc::clone(process),
+            tree: Arc::clone(tree),
             number,
             waker: Waker::from(Arc::clone(&slot)),
             slot,
             entropy: Mutex::default(),
-            delays: Mutex::new(draw(Digest::of(&(process.seed, number, "delays")))),
+            delays: Mutex::new(draw(Digest::of(&(tree.seed, number, "delays")))),
             has_returned: AtomicBool::new(false),
             is_interrupted: AtomicBool::new(false),
             unpaid: Unpaid::default(),
@@ -90,20 +90,18 @@ impl Thread {
     }
 
     pub(super) fn machine(&self) -> &Machine {
-        &self.process.machine
+        &self.tree.machine
     }
 
     pub(super) fn has_crashed(&self) -> bool {
-        self.process.phase() > Phase::Running
+        self.tree.phase() > Phase::Running
     }
 
     pub(super) fn reading(&self, clock: Clock) -> Duration {
         match clock {
-            Clock::Wall => Duration::from_nanos(self.process.wall_clock.load(Relaxed)),
-            Clock::Monotonic => {
-                UPTIME + self.process.uptime_at_start + self.process.scheduler.now()
-            }
-            Clock::Processor => Duration::from_nanos(self.process.spent.load(Relaxed)),
+            Clock::Wall => Duration::from_nanos(self.tree.wall_clock.load(Relaxed)),
+            Clock::Monotonic => UPTIME + self.tree.uptime_at_start + self.tree.scheduler.now(),
+            Clock::Processor => Duration::from_nanos(self.tree.spent.load(Relaxed)),
         }
     }
 
@@ -114,7 +112,7 @@ impl Thread {
         mut poll: impl FnMut(&Context<'_>) -> Poll<Result<T>>,
     ) -> Result<T> {
         assert!(!self.is_kernel(), "a waker must not block");
-        let scheduler = &self.process.scheduler;
+        let scheduler = &self.tree.scheduler;
         let deadline = timeout.and_then(|time| scheduler.now().checked_add(time));
         loop {
             if let Poll::Ready(result) = poll(&Context::from_waker(&self.waker)) {
@@ -157,10 +155,10 @@ impl Thread {
     }
 
     fn suspend(&self, deadline: Option<Duration>) {
-        self.process.scheduler.suspend(&self.slot, deadline);
+        self.tree.scheduler.suspend(&self.slot, deadline);
         self.stop_if_given_up();
 
-        let phase = self.process.phase();
+        let phase = self.tree.phase();
         let is_endless = phase > Phase::Running
             && self.calls_after_crash.fetch_add(1, Relaxed) > CALLS_AFTER_CRASH * 2;
         if phase == Phase::Abandoning || is_endless {
@@ -212,7 +210,7 @@ impl Thread {
     /// Whether a wait has to fail so that its caller panics. Within another panic, or in the destructor of a
     /// thread-local, that would abort.
     pub(super) fn must_unwind(&self) -> bool {
-        self.process.phase() == Phase::Unwinding
+        self.tree.phase() == Phase::Unwinding
             && !std::thread::panicking()
             && !self.has_returned.load(Relaxed)
     }
@@ -223,7 +221,7 @@ impl Thread {
     }
 
     fn stop(&self) -> ! {
-        lock(&self.process.abandoned).insert(self.slot.real_id.load(Relaxed));
+        lock(&self.tree.abandoned).insert(self.slot.real_id.load(Relaxed));
         self.abandon_futex();
         abandon_thread(Some(&self.end()))
     }
@@ -250,7 +248,7 @@ impl Threads for Thread {
 
     fn random(&self, count: usize) -> Vec<u8> {
         let mut entropy = lock(&self.entropy);
-        let seed = Digest::of(&(self.process.seed, self.number, count as u64));
+        let seed = Digest::of(&(self.tree.seed, self.number, count as u64));
         let generator = entropy.entry(count).or_insert_with(|| draw(seed));
         std::iter::repeat_with(|| generator.next_u64().to_le_bytes())
             .flatten()
@@ -259,7 +257,7 @@ impl Threads for Thread {
     }
 
     fn process_id(&self) -> u32 {
-        REAL_PROCESS_IDS + self.process.seed as u32 % REAL_PROCESS_IDS
+        REAL_PROCESS_IDS + self.tree.seed as u32 % REAL_PROCESS_IDS
     }
 
     fn thread_id(&self) -> u32 {
@@ -313,12 +311,12 @@ impl Threads for Thread {
         &self,
         create: &mut dyn FnMut(Arc<dyn Os>) -> Result<(pthread_t, Arc<Turn>)>,
     ) -> Result {
-        let thread = Self::new(&self.process, self.process.started.fetch_add(1, Relaxed) + 1);
+        let thread = Self::new(&self.tree, self.tree.started.fetch_add(1, Relaxed) + 1);
         let slot = Arc::clone(&thread.slot);
         let (id, turn) = create(Arc::new(thread))?;
         slot.real_id.store(id, Relaxed);
         slot.turn.get_or_init(|| turn);
-        self.process.scheduler.add(slot);
+        self.tree.scheduler.add(slot);
         self.pass_turn();
         Ok(())
     }
@@ -333,13 +331,13 @@ impl Threads for Thread {
     }
 
     fn end(&self) -> Arc<Turn> {
-        self.process.scheduler.leave(&self.slot)
+        self.tree.scheduler.leave(&self.slot)
     }
 
     fn join(&self, thread: pthread_t) -> Result {
-        self.block_on_thread(None, |cx| match self.process.scheduler.find(thread) {
+        self.block_on_thread(None, |cx| match self.tree.scheduler.find(thread) {
             Some(slot) => wait(&mut lock(&slot.joining), cx),
-            None if lock(&self.process.abandoned).contains(&thread) => Poll::Pending,
+            None if lock(&self.tree.abandoned).contains(&thread) => Poll::Pending,
             None => Poll::Ready(Ok(())),
         })
     }
@@ -359,7 +357,7 @@ impl Threads for Thread {
             }
             Ending::Signal(_) => self.machine().end(Cause::Panic, "called `abort`".to_owned()),
         }
-        self.process.scheduler.is_halted.store(true, Relaxed);
+        self.tree.scheduler.is_halted.store(true, Relaxed);
         self.stop()
     }
 }

@@ -14,9 +14,9 @@ use synod_tracer::{At, Result, Traced};
 use super::console::Console;
 use super::descriptors::Kind;
 use super::pipes::End;
-use super::process::Process;
 use super::program::Own;
 use super::threads::Thread;
+use super::tree::Tree;
 use crate::lock;
 use crate::machine::Machine;
 use crate::program::{HOME, Program};
@@ -28,7 +28,7 @@ pub(crate) const TRACER: Tracer = Tracer { check, boot, kill_all: Traced::kill_a
 const HOSTS: &str = "/etc/hosts";
 
 struct Executed {
-    process: Arc<Process>,
+    tree: Arc<Tree>,
     /// The end of the pipe from which a client reads.
     input: End,
     _traced: Traced,
@@ -88,14 +88,14 @@ fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
         console: Console::new(system.cluster.is_some()).into(),
         ..Own::default()
     };
-    let process = Process::new(machine.clone(), machine.life(), Some(own));
+    let tree = Tree::new(machine.clone(), machine.life(), Some(own));
 
-    let kernel = Thread::of_kernel(&process);
+    let kernel = Thread::of_kernel(&tree);
     let [reader, input] = End::pair(None);
     let is_client = !system.is_node(machine.lock().id);
     let stdin = if is_client { Kind::Pipe(reader) } else { Kind::Null };
     let started = prepare(&kernel, &program, stdin).and_then(|()| traced.start(&kernel));
-    let executed = Executed { process, input, _traced: traced };
+    let executed = Executed { tree, input, _traced: traced };
     match started {
         Ok(()) => Ok(Box::new(executed)),
         Err(synod_tracer::Error::Errno(number)) => Err(io::Error::from_raw_os_error(number)),
@@ -132,7 +132,7 @@ fn prepare(kernel: &Thread, program: &Program, stdin: Kind) -> Result {
 
 impl Runtime for Executed {
     fn step(&mut self, passed: Duration, input: Input<'_>) -> Option<Duration> {
-        self.process.advance(passed);
+        self.tree.advance(passed);
         match input {
             Input::Event(event) => event(),
             // A client that has closed its input gives no answer, and fails for that.
@@ -140,25 +140,25 @@ impl Runtime for Executed {
                 _ = self.input.poll_write(line.as_bytes(), &Context::from_waker(Waker::noop()));
             }
             Input::Halt(sentence) => {
-                Thread::of_kernel(&self.process).halt(Cause::Unsupported, sentence);
+                Thread::of_kernel(&self.tree).halt(Cause::Unsupported, sentence);
                 return None;
             }
             Input::Job(_) => unreachable!("only closures have tasks"),
         }
 
         // The verdict stands, and the clients would keep the other programs busy until the liveness timeout.
-        if self.process.machine.system().run().has_failed {
+        if self.tree.machine.system().run().has_failed {
             return None;
         }
-        self.process.run()
+        self.tree.run()
     }
 }
 
 /// The simulated threads return first, and never resume the real ones. Dropping the fields then kills those.
 impl Drop for Executed {
     fn drop(&mut self) {
-        self.process.crash();
-        lock(&self.process.descriptors).close_all(true);
-        self.process.machine.clear();
+        self.tree.crash();
+        lock(&self.tree.descriptors).close_all(true);
+        self.tree.machine.clear();
     }
 }

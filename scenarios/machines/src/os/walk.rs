@@ -36,7 +36,7 @@ impl Thread {
         let mut whole = self.machine().system().directory.clone();
         if directory != AT_FDCWD && path.is_relative() {
             whole.push(self.path_of(directory)?);
-        } else if let Some(program) = &self.process.program {
+        } else if let Some(program) = &self.tree.program {
             whole.push(&*lock(&program.directory));
         }
 

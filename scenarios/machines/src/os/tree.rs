@@ -23,7 +23,7 @@ pub(super) const OUTSIDE_LOCK_TIME: Duration = Duration::from_secs(1);
 const DEADLINES_AFTER_CRASH: usize = 8;
 
 /// All processes that run. Simulations take turns, so these are of one run.
-static ALL: Mutex<Vec<Weak<Process>>> = Mutex::new(Vec::new());
+static ALL: Mutex<Vec<Weak<Tree>>> = Mutex::new(Vec::new());
 
 /// A thread cannot be killed without leaking all that it owns. So after a crash the threads are made to end, by ever
 /// stronger means. Nothing that they do then reaches the kernel.
@@ -40,7 +40,7 @@ pub(super) enum Phase {
 
 const PHASES: [Phase; 4] = [Phase::Running, Phase::Crashed, Phase::Unwinding, Phase::Abandoning];
 
-pub(super) struct Process {
+pub(super) struct Tree {
     pub(super) machine: Machine,
     pub(super) seed: u64,
     /// `None` for a closure.
@@ -63,12 +63,12 @@ pub(super) struct Process {
     phase: AtomicU8,
 }
 
-impl Process {
+impl Tree {
     pub(super) fn new(machine: Machine, seed: u64, program: Option<Own>) -> Arc<Self> {
         let descriptors =
             Mutex::new(if program.is_some() { Table::default() } else { Table::new(seed) });
         let uptime_at_start = machine.lock().uptime_at_start;
-        let process = Arc::new(Self {
+        let tree = Arc::new(Self {
             machine,
             seed,
             program,
@@ -84,8 +84,8 @@ impl Process {
             abandoned: Mutex::default(),
             phase: AtomicU8::new(Phase::Running as u8),
         });
-        lock(&ALL).push(Arc::downgrade(&process));
-        process
+        lock(&ALL).push(Arc::downgrade(&tree));
+        tree
     }
 
     pub(super) fn all() -> Vec<Arc<Self>> {
@@ -165,6 +165,6 @@ impl Process {
         }
         assert!(!self.scheduler.has_threads(), "no thread outlives its node");
 
-        lock(&ALL).retain(|process| !std::ptr::eq(process.as_ptr(), self));
+        lock(&ALL).retain(|tree| !std::ptr::eq(tree.as_ptr(), self));
     }
 }
