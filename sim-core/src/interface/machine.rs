@@ -22,6 +22,8 @@ pub enum MachineFault {
     DiskFull,
     /// Its disk fails to sync.
     DiskFail,
+    /// Its process is asked to shut down, and may not start again until the fault ends.
+    Stop,
 }
 
 /// What [`on_machine`](crate::protocol::Protocol::on_machine) hears.

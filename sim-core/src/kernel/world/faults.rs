@@ -139,7 +139,7 @@ impl World<'_> {
         self.note(InstanceId(0), 7, active as u64 & 0xffff);
         self.step(StepKind::Fault, None, || label);
         // After the step, so that a trace has the signal before the exit.
-        if spec.fault.exit() == Exit::Stop {
+        if spec.fault.exit() == Exit::Stop && !self.facts.is_machine {
             self.stop_within_grace(active);
         }
         self.begin_machine_fault(active, lasts.is_some());

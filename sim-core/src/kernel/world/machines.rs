@@ -7,6 +7,7 @@ use crate::interface::erased::Input;
 use crate::interface::machine::{MachineEvent, MachineFault};
 use crate::interface::message::Kinds;
 use crate::kernel::network::LinkRule;
+use crate::results::trace::StepKind;
 use crate::values::id::{NodeId, NodeSet};
 use crate::values::rng::Ratio;
 
@@ -17,6 +18,8 @@ impl World<'_> {
         match (fault, fault.exit()) {
             _ if !self.facts.is_machine => None,
             (_, Exit::Kill) => Some(MachineFault::Kill),
+            (_, Exit::Stop) => Some(MachineFault::Stop),
+            (Fault::Deploy { .. }, _) if self.facts.deploys_gracefully => Some(MachineFault::Stop),
             (_, Exit::Reset) => Some(MachineFault::Reset),
             _ if !self.facts.returns_disk_errors => None,
             (Fault::Disk { trouble: DiskTrouble::Full, .. }, _) => Some(MachineFault::DiskFull),
@@ -62,6 +65,19 @@ impl World<'_> {
         }
     }
 
+    /// Stops one machine of a deployment, or lets it start again.
+    pub(super) fn deploy_machine(&mut self, active: usize, node: NodeId, begins: bool) {
+        let nodes = NodeSet::from_iter([node]);
+        if begins {
+            self.step(StepKind::Fault, None, || format!("stop {nodes:?}"));
+            self.nemesis.active_faults[active].held.insert(node);
+            self.nemesis.active_faults[active].record.changed += 1;
+            self.tell_machine(node, MachineEvent::Begins(MachineFault::Stop));
+        } else {
+            self.end_machine_fault(active, &nodes);
+        }
+    }
+
     pub(super) fn ready_machine(&mut self, node: NodeId) {
         for active in 0..self.nemesis.active_faults.len() {
             if self.nemesis.active_faults[active].held.contains(node)
@@ -92,7 +108,7 @@ impl World<'_> {
         }
     }
 
-    /// The machines whose process a kill keeps from starting.
+    /// The machines whose process a kill or a stop keeps from starting.
     pub(super) fn killed_machines(&self) -> NodeSet {
         self.kills().flat_map(|active| self.nemesis.active_faults[active].held.iter()).collect()
     }
@@ -105,6 +121,8 @@ impl World<'_> {
 
     fn kills(&self) -> impl Iterator<Item = usize> {
         let count = if self.facts.is_machine { self.nemesis.active_faults.len() } else { 0 };
-        (0..count).filter(|active| self.machine_fault(*active) == Some(MachineFault::Kill))
+        (0..count).filter(|active| {
+            matches!(self.machine_fault(*active), Some(MachineFault::Kill | MachineFault::Stop))
+        })
     }
 }

@@ -239,19 +239,26 @@ impl World<'_> {
     fn deploy(&mut self, active: usize, node: NodeId, turn: u64, down: DurationRange) {
         let strike = self.nemesis.active_faults[active].strike;
         self.note(instance_of(node), 10, turn & 0xffff);
+        let is_of_machine = self.machine_fault(active).is_some();
         if turn == 0 {
             let mut draw = self.nemesis.draw(strike, DrawId::Churn(node));
             let up = self.up.contains(node);
-            if up && self.deploys_gracefully() {
+            if is_of_machine {
+                self.deploy_machine(active, node, true);
+            } else if up && self.deploys_gracefully() {
                 self.stop(active, node);
             } else {
                 self.crash(&[node].into_iter().filter(|_| up).collect(), active);
             }
             self.after(draw.between(down), Occurrence::Churn { active, node, turn: 1 });
         } else {
-            self.end_shutdown(active, node);
-            self.protocol.deploy(instance_of(node), strike.fault);
-            self.restart(instance_of(node));
+            if is_of_machine {
+                self.deploy_machine(active, node, false);
+            } else {
+                self.end_shutdown(active, node);
+                self.protocol.deploy(instance_of(node), strike.fault);
+                self.restart(instance_of(node));
+            }
             // The last one to come back ends it.
             self.nemesis.active_faults[active].record.ended = Some(self.now);
         }
