@@ -7,6 +7,7 @@ mod words;
 mod keys;
 mod layout;
 mod workload;
+mod commands;
 pub(crate) mod history;
 mod last_round;
 pub(crate) mod driver;

@@ -43,6 +43,14 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(crate) may_exit: Option<Vec<u32>>,
+    /// The time from the SIGTERM of a `stop` until its SIGKILL; by default 10 timescales.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) grace: Option<Duration>,
+    /// Whether `deploy` stops each node, and does not cut its power.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) deploy_stops: Option<bool>,
     /// Whether some node executes a program.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -82,6 +90,8 @@ impl Default for Config {
             start_up: None,
             all_serve: None,
             may_exit: None,
+            grace: None,
+            deploy_stops: None,
             programs: None,
         }
     }

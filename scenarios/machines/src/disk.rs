@@ -53,6 +53,13 @@ fn too_large() -> io::Error {
     )
 }
 
+/// The files below this are in memory. They need no room on the disk, and a power failure takes them all.
+pub(crate) const IN_MEMORY: &str = "/dev/shm";
+
+pub(crate) fn is_in_memory(path: &Path) -> bool {
+    is_within(path, Path::new(IN_MEMORY))
+}
+
 /// A path in a story, where the working directory is `/`.
 pub(crate) fn shown(path: &Path) -> String {
     Path::new("/").join(path).display().to_string()
@@ -185,7 +192,20 @@ impl Disk {
         }
 
         let (mut changes, mut losses) = (Vec::new(), Vec::new());
+        let mut in_memory = BTreeSet::new();
         for (place, change) in earlier.log.iter().enumerate() {
+            if change.paths().iter().any(|path| is_in_memory(path)) {
+                in_memory.extend(if let Change::Create(_, inode) = change {
+                    Some(*inode)
+                } else {
+                    None
+                });
+                continue;
+            }
+            if change.file().is_some_and(|inode| in_memory.contains(&inode)) {
+                continue;
+            }
+
             if !self.needs_receipt(change) || confirmed.contains(&place) {
                 changes.push((place, change));
             } else if !change.is_sync() {
@@ -211,7 +231,8 @@ impl Disk {
 
     /// What it would have after a clean shutdown.
     pub(crate) fn snapshot(&mut self) -> Snapshot {
-        let Self { image, attributes, link_targets, .. } = self.detach();
+        let Self { mut image, attributes, link_targets, .. } = self.detach();
+        image.apply(&Change::Rename(IN_MEMORY.into(), None));
         Snapshot { image, attributes, link_targets }
     }
 

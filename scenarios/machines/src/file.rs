@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use sim_core::message::DiskMark;
 
-use crate::disk::{ALL_BYTES, Change, DIRECTORY, Inode, shown, size};
+use crate::disk::{ALL_BYTES, Change, DIRECTORY, Inode, is_in_memory, shown, size};
 use crate::logs::{READS, WRITES, quoted, tell};
 use crate::machine::Machine;
 use crate::supervisor::Injected;
@@ -24,7 +24,7 @@ pub(crate) struct OpenFile {
 impl Machine {
     /// Checks that there is room for a new file or directory.
     pub(crate) fn check_room(&self, path: &Path) -> io::Result<()> {
-        let has_room = self.lock().disk.has_room_for_name();
+        let has_room = is_in_memory(path) || self.lock().disk.has_room_for_name();
         if has_room { Ok(()) } else { Err(self.no_room("create", path)) }
     }
 
@@ -69,10 +69,18 @@ impl OpenFile {
         bytes
     }
 
+    /// For how many of these bytes there is room.
+    fn room(&self, bytes: Range<u64>) -> u64 {
+        if is_in_memory(&self.path) {
+            return bytes.end - bytes.start;
+        }
+        self.machine.lock().disk.room(self.inode, bytes)
+    }
+
     pub(crate) fn write(&self, start: u64, bytes: &[u8]) -> io::Result<usize> {
         let end = size(start.saturating_add(bytes.len() as u64))?;
         self.machine.lock().disk.check_size(self.inode, bytes.len() as u64)?;
-        let count = self.machine.lock().disk.room(self.inode, start..end) as usize;
+        let count = self.room(start..end) as usize;
         if count == 0 {
             return Err(self.machine.no_room("write to", &self.path));
         }
@@ -93,7 +101,7 @@ impl OpenFile {
     }
 
     pub(crate) fn allocate(&self, Range { start, end }: Range<u64>) -> io::Result<()> {
-        let room = self.machine.lock().disk.room(self.inode, start..size(end)?);
+        let room = self.room(start..size(end)?);
         if room < end - start {
             return Err(self.machine.no_room("allocate", &self.path));
         }

@@ -88,6 +88,14 @@ impl<T> std::hash::Hash for Uncompared<T> {
     fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
 }
 
+impl<T> PartialEq for Uncompared<T> {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl<T> Eq for Uncompared<T> {}
+
 type Boot = fn(&machine::Machine, u64) -> Box<dyn runtime::Runtime>;
 
 /// The runtime that intercepts libc, on the platforms of `synod-libc`.

@@ -3,12 +3,28 @@
 #[cfg(feature = "closures")]
 mod events;
 
+use std::cell::OnceCell;
 use std::sync::atomic::Ordering::Relaxed;
 
 #[cfg(feature = "closures")]
 pub use self::events::subscribe;
 use crate::machine::{Machine, Output};
 pub(crate) use sim_core::machine::words::{LOSES, READS, WRITES};
+
+// Names the process of this thread, unless that is the first of its node. A process can change its name at any time.
+thread_local!(static ACTOR: OnceCell<Box<dyn Fn() -> String>> = const { OnceCell::new() });
+
+pub(crate) fn set_actor(name: impl Fn() -> String + 'static) {
+    ACTOR.with(|actor| _ = actor.set(Box::new(name)));
+}
+
+/// What follows each line of this thread, if it is not of the first process. A story moves the name to the front.
+pub(crate) fn actor() -> String {
+    let name = |actor: &OnceCell<Box<dyn Fn() -> String>>| {
+        Some(format!("\tin process {}", actor.get().filter(|_| listening().is_some())?()))
+    };
+    ACTOR.try_with(name).ok().flatten().unwrap_or_default()
+}
 
 /// The pages of a database would fill a story.
 pub(crate) const MOST_QUOTED_BYTES: usize = 200;
@@ -34,7 +50,7 @@ fn listening() -> Option<Machine> {
 /// Adds a line of the current node, if those are wanted.
 pub fn tell(line: impl FnOnce() -> String) {
     if let Some(machine) = listening() {
-        let line = line();
+        let line = line() + &actor();
         machine.lock().outputs.push(Output::Log(line));
     }
 }

@@ -142,7 +142,7 @@ impl Debug for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Record(value) if let Some(line) = value.get::<Line>() => {
-                write!(f, "{PRINTS} {}", line.text)
+                write!(f, "{PRINTS} {}{}", line.text, line.actor.0)
             }
             Self::Record(value) => write!(f, "records {value:?}"),
             Self::Call(operation) => write!(f, "calls {operation:?}"),

@@ -5,8 +5,13 @@ use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::path::PathBuf;
 
+use crate::Uncompared;
+
 /// An empty directory of the node. No real user has it, so it hides nothing.
 pub(crate) const HOME: &str = "/home/synod-node";
+
+/// Each is a real process, and has a real thread in the test.
+pub(crate) const MOST_PROCESSES: u32 = 4096;
 
 /// The whole environment, unless a test adds to it. Python would otherwise hold its output back.
 const ENVIRONMENT: [[&str; 2]; 5] = [
@@ -36,6 +41,7 @@ pub struct Program {
     pub(crate) files: BTreeMap<PathBuf, Option<Vec<u8>>>,
     pub(crate) user: Option<String>,
     pub(crate) memory: u64,
+    pub(crate) processes: u32,
 }
 
 impl Program {
@@ -48,6 +54,7 @@ impl Program {
             files: BTreeMap::new(),
             user: None,
             memory: 8 << 30,
+            processes: 256,
         }
     }
 
@@ -101,7 +108,7 @@ impl Program {
         !name.is_empty() && name.chars().all(is_allowed)
     }
 
-    /// Sets the bytes of memory that its machine has, by default 8 GiB. The test fails if the program uses more.
+    /// Sets the bytes of memory that its machine has, by default 8 GiB. The test fails if its processes together use more.
     ///
     /// # Panics
     /// Below 16 MiB.
@@ -112,6 +119,20 @@ impl Program {
             "the memory is {bytes} bytes, but must be at least 16 MiB, as in `512 << 20`"
         );
         self.memory = bytes;
+        self
+    }
+
+    /// Sets how many processes its machine can have at once, by default 256. The test fails if the program starts more.
+    ///
+    /// # Panics
+    /// Unless the number is from 1 to 4096.
+    #[track_caller]
+    pub fn processes(mut self, most: u32) -> Self {
+        assert!(
+            (1..=MOST_PROCESSES).contains(&most),
+            "the limit is {most} processes, but must be from 1 to {MOST_PROCESSES}"
+        );
+        self.processes = most;
         self
     }
 }
@@ -125,6 +146,7 @@ pub struct Line {
     pub node: usize,
     /// The text, without its line break and without the codes for colours.
     pub text: String,
+    pub(crate) actor: Uncompared<String>,
 }
 
 impl fmt::Debug for Line {

@@ -1,6 +1,7 @@
 //! The state machine that the kernel sees: each input lets the tasks of a node run until all of them wait.
 
 mod life;
+mod faults;
 mod client;
 mod lines;
 
@@ -20,6 +21,7 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 
+pub(crate) use self::faults::GRACE;
 use crate::cluster::driver::Driver;
 use crate::config::Config;
 use crate::disk::{Guarantee, Receipt, Rules, WRITE_BACK_INTERVAL};
@@ -68,6 +70,8 @@ pub enum Timer {
     /// The first such client tries `setup`, or the next operation of the last round.
     Setup,
     LastRound,
+    /// A process that was asked to shut down has had its time.
+    Grace,
 }
 
 /// One boot of a machine.
@@ -83,6 +87,8 @@ pub struct Hosted {
     driver: Option<Driver>,
     /// The faults that keep the process from starting.
     kills: u32,
+    /// Whether its process has been asked to shut down.
+    is_stopping: bool,
     is_wiped: bool,
     /// How its process has ended with success, while it stays down after that.
     exit: Option<String>,
@@ -297,6 +303,10 @@ impl Protocol for Hosted {
         !config.is_of_old_case()
     }
 
+    fn deploys_gracefully(config: &Config) -> bool {
+        config.deploy_stops == Some(true)
+    }
+
     fn boot(stored: &[Stored<Receipt>], ctx: &mut Context<'_, Self>) -> Self {
         let (id, seed) = (ctx.me(), ctx.extras().seed());
         let machine = Machine::new(ctx.config().clone(), id, ctx.random().next_u64());
@@ -337,6 +347,7 @@ impl Protocol for Hosted {
             operations: Operations::default(),
             driver,
             kills: 0,
+            is_stopping: false,
             is_wiped: false,
             exit: None,
         }
@@ -390,6 +401,7 @@ impl Protocol for Hosted {
                 }
             }
             Timer::Restart => self.restart(ctx),
+            Timer::Grace => self.end_grace(ctx),
             Timer::Steady => self.become_steady(ctx),
             Timer::ReadBack => self.read_back(ctx),
             Timer::Feed | Timer::Answer | Timer::Setup | Timer::LastRound => self.drive(timer, ctx),

@@ -30,6 +30,24 @@ pub(crate) trait Runtime {
     fn is_woken(&self) -> bool {
         false
     }
+
+    /// Sends SIGTERM, which its next step handles. Returns false for a closure, which gets no signals.
+    fn ask_to_stop(&self) -> bool {
+        false
+    }
+
+    /// Kills one of the processes whose command lines are meant, in its next step. `choice` is a random number.
+    fn kill_one(&self, _is_meant: &dyn Fn(&str) -> bool, _choice: u64) -> Option<Victim> {
+        None
+    }
+}
+
+/// The process that a kill has chosen.
+#[derive(Clone, Copy)]
+pub(crate) enum Victim {
+    /// The node ends with it, which is left to the caller.
+    First,
+    Other,
 }
 
 /// `tick` is the resolution of timers, for a runtime that cannot tell its next deadline.

@@ -24,6 +24,8 @@ pub(crate) enum Injected {
     Reset,
     /// After some other fault, a connection has failed or stayed without an answer.
     LostPeer,
+    /// A fault has killed another process of the node.
+    LostProcess,
 }
 
 impl Injected {

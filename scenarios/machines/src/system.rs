@@ -139,6 +139,7 @@ pub(crate) struct Run {
     pub(crate) open_duties: BTreeMap<Duty, Option<String>>,
 
     /// These are kept only for a file.
+    pub(crate) has_killed_a_process: bool,
     pub(crate) history: History,
     pub(crate) assertions: Assertions,
     pub(crate) printed: Vec<(Time, Line)>,

@@ -25,7 +25,8 @@ pub(super) fn admit<'a>(points: impl IntoIterator<Item = &'a Point>) -> Result<(
     for point in points {
         let Some(programs) = point.simulation.programs() else { continue };
         let faults = &point.simulation.setup().faults;
-        let checked = faults.iter().try_for_each(|spec| Policy::of(point.entry).check(&spec.fault));
+        let checked =
+            faults.iter().try_for_each(|spec| Policy::of(point.entry).check(&spec.fault, point));
         checked
             .map_err(|reason| point.names().shown(&reason))
             .and_then(|()| programs.admit())

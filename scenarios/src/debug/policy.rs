@@ -10,6 +10,9 @@ use crate::load::point::Point;
 
 pub(crate) const KILL: &str = "kill";
 pub(crate) const RESET: &str = "reset";
+pub(crate) const STOP: &str = "stop";
+
+pub(crate) const NO_SIGNALS: &str = "only programs get signals; write `kill`";
 
 /// The rules by which cases are drawn, replayed and shrunk for one kind of code.
 pub(crate) struct Policy {
@@ -56,7 +59,7 @@ impl Policy {
             Kind::DiskCorrupt,
         ],
         on_request: &[Kind::Wipe, Kind::DiskLie, Kind::DiskFull, Kind::DiskFail],
-        exits: &[KILL, RESET],
+        exits: &[KILL, RESET, STOP],
         later_settings: &["protocol.tearing"],
         sees_inside: false,
         aims_at_disk: true,
@@ -80,15 +83,15 @@ impl Policy {
     }
 
     /// Refuses a written fault that would not do what its words say.
-    pub(crate) fn check(&self, fault: &Fault) -> Result<(), String> {
+    pub(crate) fn check(&self, fault: &Fault, point: &Point) -> Result<(), String> {
         let is_role = |target: &Target| {
             matches!(target, Target::Leader | Target::Followers | Target::LeaderRegion)
         };
 
         let reason = if self.unsupported.contains(&fault.kind()) {
             "this kind needs a `Protocol`"
-        } else if !self.sees_inside && fault.exit() == Exit::Stop {
-            "they get no signals; write `kill`"
+        } else if !self.sees_inside && fault.exit() == Exit::Stop && !self.is_slow(point) {
+            NO_SIGNALS
         } else if !self.sees_inside && matches!(fault, Fault::Crash { keeps: Some(_), .. }) {
             "their files draw their own losses; remove `keeps`"
         } else if !self.sees_inside && fault.targets().iter().any(is_role) {

@@ -22,7 +22,7 @@ use crate::team::names::{self, Names};
 pub(crate) const MACHINES: &str = "machines";
 
 /// The keys that such a file has at its top, and that belong to its protocol.
-pub(crate) const KEYS: [&str; 18] = [
+pub(crate) const KEYS: [&str; 20] = [
     "machine",
     "client",
     "vars",
@@ -33,6 +33,8 @@ pub(crate) const KEYS: [&str; 18] = [
     "all_serve",
     "never",
     "sometimes",
+    "grace",
+    "kill_process",
     "decline",
     "unix_time",
     "work_limit",
@@ -41,6 +43,17 @@ pub(crate) const KEYS: [&str; 18] = [
     "loses_all",
     "stale_pages",
     "split_writes",
+];
+
+/// The commands of a client that runs one for each operation.
+const OPERATIONS: [&str; 7] = [
+    "commands.setup",
+    "commands.read",
+    "commands.write",
+    "commands.add",
+    "commands.enqueue",
+    "commands.dequeue",
+    "commands.run",
 ];
 
 /// The seeds of a sweep. Each run starts processes.
@@ -106,7 +119,8 @@ pub(super) fn words_of(protocol: &Settings) -> Vec<String> {
     let machines = protocol.get("machine").map(items).unwrap_or_default();
     let mut words = Vec::new();
     for table in machines.iter().chain(protocol.get("client")) {
-        for command in ["command", "prepare"].iter().filter_map(|key| table.get(key)) {
+        let keys = ["command", "prepare"].into_iter().chain(OPERATIONS);
+        for command in keys.filter_map(|key| table.at(key)) {
             words
                 .extend(text_of(command).unwrap_or_default().split_whitespace().map(str::to_owned));
             words.extend(items(command).iter().filter_map(text_of).map(str::to_owned));

@@ -35,6 +35,9 @@ const TRIGGERS: [[&str; 2]; 4] = [
     ["after at ", "after "],
 ];
 
+/// On a machine, this and a name end the lines of each process but the first.
+const ACTOR: &str = "\tin process ";
+
 /// So many like reads or writes in a row become one line.
 const SHORTEST_SERIES: usize = 3;
 
@@ -284,9 +287,13 @@ fn logged<'a>(step: &'a Step, start: &str) -> Option<&'a str> {
     without_count.unwrap_or(line).starts_with(start).then_some(line)
 }
 
+fn without_actor(line: &str) -> (&str, Option<&str>) {
+    line.rsplit_once(ACTOR).map_or((line, None), |(words, actor)| (words, Some(actor)))
+}
+
 /// A read or a write, apart from its offset.
 fn transfer(step: &Step) -> Option<(&str, Option<u64>)> {
-    let line = logged(step, WRITES).or_else(|| logged(step, READS))?;
+    let (line, _) = without_actor(logged(step, WRITES).or_else(|| logged(step, READS))?);
     let parts =
         line.rsplit_once(" at ").and_then(|(what, at)| Some((what, Some(at.parse().ok()?))));
     Some(parts.unwrap_or((line, None)))
@@ -295,6 +302,7 @@ fn transfer(step: &Step) -> Option<(&str, Option<u64>)> {
 fn with_series_joined(steps: &[&Step]) -> Vec<Step> {
     let are_alike = |one: &&Step, other: &&Step| {
         one.node == other.node
+            && without_actor(&one.what).1 == without_actor(&other.what).1
             && transfer(one).zip(transfer(other)).is_some_and(|(one, other)| one.0 == other.0)
     };
 
@@ -308,7 +316,8 @@ fn with_series_joined(steps: &[&Step]) -> Vec<Step> {
         let mut first = series[0].clone();
         first.what = first.what.replacen("log: ", &format!("log: {} times: ", series.len()), 1);
         if let Some((_, Some(last))) = transfer(series[series.len() - 1]) {
-            first.what += &format!(" … {last}");
+            let end = without_actor(&first.what).0.len();
+            first.what.insert_str(end, &format!(" … {last}"));
         }
         joined.push(first);
     }
@@ -369,6 +378,10 @@ fn line(step: &Step, nodes: u32, names: &Names) -> String {
         node.0.checked_sub(nodes).map_or_else(|| names.of_node(node), |it| format!("c{it}"))
     };
     let what = step.what.strip_prefix("log: ").unwrap_or(&step.what).replace("\\\"", "\"");
+    let what = match without_actor(&what) {
+        (words, Some(actor)) => format!("[{actor}] {words}"),
+        (_, None) => what,
+    };
     let words = match (step.kind, step.ends) {
         (StepKind::Deliver, Some(ends)) => format!("gets from {} {what}", name(ends.from)),
         (_, Some(ends)) => format!("{} → {}: {what}", name(ends.from), name(ends.to)),

@@ -2,7 +2,7 @@
 
 use super::Task;
 use crate::base::diagnostic::{clean, nearest};
-use crate::debug::policy::{KILL, Policy, RESET};
+use crate::debug::policy::{KILL, NO_SIGNALS, Policy, RESET, STOP};
 use crate::load::arguments::{Arguments, Baselines, Inherited, Subject};
 use crate::load::catalog::PROTOCOL;
 use crate::load::form;
@@ -60,7 +60,10 @@ pub(crate) fn read(task: &Task) -> Result<(Scenario, Option<Vec<&'static str>>),
         scenario::load(&[reference], &overrides, false).map_err(|error| error.to_string())?;
     let scenario = scenarios.remove(0);
     for spec in &scenario.points[0].simulation.setup().faults {
-        policy.check(&spec.fault)?;
+        policy.check(&spec.fault, &scenario.points[0])?;
+    }
+    if kinds.contains(&STOP) && !policy.is_slow(&scenario.points[0]) {
+        return Err(format!("`{STOP}` does not apply to closures: {NO_SIGNALS}"));
     }
     Ok((scenario, task.faults.is_some().then_some(kinds)))
 }
@@ -102,6 +105,7 @@ fn bare_kind(word: &Word, policy: &Policy) -> Option<&'static str> {
     match (keys.get("kind")?.as_str()?, keys.len()) {
         (_, 2) if how == Some(RESET) => Some(RESET),
         (KILL, 1) if policy.exits.contains(&KILL) => Some(KILL),
+        (STOP, 1) if policy.exits.contains(&STOP) => Some(STOP),
         (name, 1) if !form::is_exit(name) => Some(form::kind(name)?.name),
         _ => None,
     }

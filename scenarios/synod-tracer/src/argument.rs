@@ -142,6 +142,11 @@ impl Argument {
     /// # Safety
     /// It must be null, or point to one that outlives the result.
     pub unsafe fn text<'a>(self) -> Result<Cow<'a, OsStr>> {
+        // SAFETY: it has the same contract.
+        unsafe { self.text_within(libc::PATH_MAX as usize) }
+    }
+
+    pub(crate) unsafe fn text_within<'a>(self, most_bytes: usize) -> Result<Cow<'a, OsStr>> {
         if self.1 == Memory::OWN {
             // SAFETY: by the contract, it points to a C string.
             return Ok(
@@ -150,12 +155,14 @@ impl Argument {
         }
 
         let mut bytes = Vec::new();
-        while bytes.len() < libc::PATH_MAX as usize {
+        while bytes.len() < most_bytes {
             let next = self.plus(bytes.len());
             // SAFETY: the memory is that of another process.
-            bytes.extend_from_slice(&unsafe { next.slice::<u8>(TEXT_PART - next.0 % TEXT_PART) }?);
-            if let Ok(text) = CStr::from_bytes_until_nul(&bytes) {
-                return Ok(OsStr::from_bytes(text.to_bytes()).to_owned().into());
+            let part = unsafe { next.slice::<u8>(TEXT_PART - next.0 % TEXT_PART) }?;
+            let end = CStr::from_bytes_until_nul(&part).ok().map(CStr::to_bytes);
+            bytes.extend_from_slice(end.unwrap_or(&part));
+            if end.is_some() {
+                return Ok(OsStr::from_bytes(&bytes).to_owned().into());
             }
         }
         Err(Errno(libc::ENAMETOOLONG))

@@ -14,6 +14,7 @@
 ))]
 
 mod os;
+mod processes;
 mod current;
 mod real;
 #[cfg(target_arch = "x86_64")]
@@ -38,6 +39,7 @@ pub use self::os::{
     At, Clock, Descriptors, Ending, Error, FIRST_FD, Fd, Files, MOST_DESCRIPTORS, Os, Programs,
     RangeLock, Result, Schedule, Sockets, Status, Threads,
 };
+pub use self::processes::{Executable, Processes, RealProcess, Relatives, Segment, Signal};
 pub use self::real::{Futex, data_from, memory_file};
 #[cfg(target_arch = "x86_64")]
 pub use self::tracer::Traced;

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use libc::{epoll_event, pollfd, pthread_t};
 
+use crate::processes::Processes;
 use crate::real::Futex;
 use crate::turns::Turn;
 
@@ -94,8 +95,8 @@ pub struct RangeLock {
     pub start: u64,
     /// The first byte after it.
     pub end: u64,
-    /// Whether the process owns it, and not the open file.
-    pub is_of_process: bool,
+    /// The process that owns it; `None` if the open file does.
+    pub process: Option<u32>,
 }
 
 /// A path, with the directory in which a relative one begins.
@@ -124,7 +125,7 @@ pub struct Status {
 }
 
 /// The operating system, as one thread sees it. Its methods get the real functions of libc.
-pub trait Os: Threads + Descriptors + Sockets + Files + Programs + Send + Sync {
+pub trait Os: Threads + Descriptors + Sockets + Files + Programs + Processes + Send + Sync {
     /// Hears of a call that was refused. Returns the error number for its caller, which may ignore that.
     fn refuse(&self, function: &str, reason: &str) -> i32;
 }
@@ -176,6 +177,8 @@ pub trait Descriptors {
     fn close(&self, fd: Fd) -> Result;
     /// Makes another descriptor of the same thing, which is at least `lowest`.
     fn duplicate(&self, fd: Fd, lowest: Fd) -> Result<Fd>;
+    /// Whether `execve` closes it, after that has been set to `new`.
+    fn closes_on_exec(&self, fd: Fd, new: Option<bool>) -> Result<bool>;
     /// Its flags, such as `O_NONBLOCK`.
     fn flags(&self, fd: Fd) -> Result<i32>;
     /// Replaces those of its flags that can change.
@@ -193,7 +196,7 @@ pub trait Descriptors {
     /// The capacity of a pipe, after it has been set to at least `new`.
     fn pipe_size(&self, fd: Fd, new: Option<usize>) -> Result<usize>;
     /// Makes an `epoll` instance.
-    fn epoll(&self) -> Result<Fd>;
+    fn epoll(&self, flags: i32) -> Result<Fd>;
     /// Adds, changes or removes its interest in a descriptor.
     fn watch(&self, epoll: Fd, operation: i32, fd: Fd, interest: Option<epoll_event>) -> Result;
     /// Waits for at most so many of its events.
@@ -219,6 +222,11 @@ pub trait Sockets {
     fn send(&self, fd: Fd, bytes: &[u8], flags: i32, to: Option<SocketAddr>) -> Result<usize>;
     /// Receives at most so many bytes of a stream, or one whole datagram. Within a pair, the sender has no address.
     fn receive(&self, fd: Fd, most: usize, flags: i32) -> Result<(Vec<u8>, Option<SocketAddr>)>;
+    /// Chooses the descriptors that go with the next [`send`](Self::send) of this thread.
+    fn enclose(&self, enclosed: &[Fd]) -> Result;
+    /// Opens at most so many of the descriptors that came with its last [`receive`](Self::receive), and closes the others.
+    /// Also returns whether there were others.
+    fn take_enclosed(&self, most: usize, flags: i32) -> Result<(Vec<Fd>, bool)>;
     /// Ends one direction, or both.
     fn shut_down(&self, fd: Fd, how: i32) -> Result;
     /// The address of this end. The ends of a pair have none.
@@ -317,7 +325,7 @@ pub trait Programs {
     fn interrupt(&self);
     /// Waits until the futex at an address is woken.
     fn wait_for_wake(&self, address: usize, timeout: Option<Duration>) -> Result;
-    /// Ends the process. None of its threads resumes afterwards.
+    /// Ends the process. Unless it is the first of its node, all its other threads must have returned.
     fn terminate(&self, ending: Ending);
     /// Makes `new` another descriptor of the same thing, and closes what it was before.
     fn duplicate_as(&self, fd: Fd, new: Fd) -> Result;

@@ -12,7 +12,14 @@ mod vdso;
 mod tracee;
 mod filter;
 mod launch;
+mod process;
 mod thread;
+mod fork;
+mod exec;
+mod children;
+mod alarms;
+mod segments;
+mod robust;
 mod instructions;
 mod pages;
 mod spinning;
@@ -29,55 +36,53 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use self::affinity::Pinned;
-use self::child::Child;
-use self::thread::{Process, Thread};
-use self::tracee::Tracee;
+use self::launch::Launched;
+use self::process::{Process, Tree};
+use self::thread::Thread;
 use crate::os::{Os, Result};
 
-/// A process. Dropping it kills that, so its simulated threads must have returned before.
+/// A process and all that descend from it. Dropping it kills those, so their simulated threads must have returned before.
 pub struct Traced {
-    process: Arc<Process>,
-    first: Tracee,
-    /// Where Linux has put the auxiliary vector.
-    auxiliary: usize,
-    child: Child,
+    tree: Arc<Tree>,
+    /// `None` once it has started.
+    first: Option<Launched>,
     _pinned: Pinned,
 }
 
 impl Traced {
-    /// Executes a command, and stops it before its first instruction.
+    /// Executes a command, and stops it before its first instruction. Also returns the file that it runs, which for a script
+    /// is the interpreter.
     ///
     /// # Errors
     /// If the file cannot be executed, or this machine does not let it be traced.
-    pub fn launch(command: Command) -> io::Result<Self> {
-        launch::launch(command)
-    }
-
-    /// The file that it runs. For a script, that is the interpreter.
-    ///
-    /// # Errors
-    /// If `/proc` is not mounted.
-    pub fn executable(&self) -> io::Result<PathBuf> {
-        std::fs::read_link(format!("/proc/{}/exe", self.child.id()))
-    }
-
-    /// The number of the real process.
-    pub const fn id(&self) -> u32 {
-        self.child.id() as u32
+    pub fn launch(command: Command) -> io::Result<(Self, PathBuf)> {
+        // Each process inherits the core.
+        let (pinned, tree) = (Pinned::new(), Arc::new(Tree::new()?));
+        let first = launch::launch(command, None, &tree)?;
+        let executable = std::fs::read_link(format!("/proc/{}/exe", first.child.id()))?;
+        Ok((Self { tree, first: Some(first), _pinned: pinned }, executable))
     }
 
     /// Adds its first thread to the process of `os`.
     ///
     /// # Errors
     /// If the real machine has no thread left.
-    pub fn start(&self, os: &dyn Os) -> Result {
-        launch::fill_auxiliary_vector(&self.first, self.auxiliary, os)?;
-        Thread::spawn(os, &self.process, self.first, &[], 0).map(drop)
+    pub fn start(&mut self, os: &dyn Os) -> Result {
+        let Launched { child, tracee, auxiliary } = self.first.take().expect("it starts once");
+        launch::fill_auxiliary_vector(&tracee, auxiliary, os)?;
+        let process = Process::new(&self.tree, child, Default::default(), os);
+        Thread::spawn(os, &process, tracee, &[], 0).map(drop)
     }
 
     /// Ends all traced processes, for a test that has given up on the thread which owns them.
     pub fn kill_all() {
         child::kill_all();
+    }
+}
+
+impl Drop for Traced {
+    fn drop(&mut self) {
+        self.tree.kill();
     }
 }
 

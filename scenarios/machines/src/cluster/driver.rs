@@ -1,4 +1,4 @@
-//! Hands operations to a client that is a program, one line at a time, and takes its answers.
+//! Hands operations to a client that is a program, one line at a time, or to its commands, and takes their answers.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -10,16 +10,16 @@ use sim_core::id::NodeId;
 use sim_core::protocol::Context;
 use sim_core::time::{Duration, Time};
 
-use super::Cluster;
 use super::history::{Meaning, Operation};
 use super::keys::Routing;
 use super::last_round::LastRound;
 use super::workload::{Answer, Request};
+use super::{Cluster, commands};
 use crate::duties::Duty;
 use crate::operations::{Operations, calm_interval};
 use crate::problem::Note;
 use crate::protocol::{ACKNOWLEDGED, Timer};
-use crate::{Hosted, Op, System};
+use crate::{Hosted, Op, Program, System};
 
 /// Before the first fault, a client has so many timescales for an answer.
 const LONGEST_WAIT: u64 = 5;
@@ -46,6 +46,12 @@ struct Waiting {
     host: Option<NodeId>,
 }
 
+/// How a client gets an operation.
+pub(crate) enum Order {
+    Line(String),
+    Command(Program),
+}
+
 pub(crate) struct Driver {
     cluster: Arc<Cluster>,
     client: usize,
@@ -55,6 +61,8 @@ pub(crate) struct Driver {
     /// The operation that the program has, with its place in the history.
     open: Option<(Purpose, NodeId, usize)>,
     has_answered: bool,
+    /// What the command of that operation has printed.
+    output: String,
     last_round: Option<LastRound>,
 }
 
@@ -80,8 +88,13 @@ impl Driver {
             waiting: VecDeque::new(),
             open: None,
             has_answered: false,
+            output: String::new(),
             last_round: None,
         }
+    }
+
+    pub(crate) fn has_commands(&self) -> bool {
+        self.cluster.has_commands()
     }
 
     /// Why no operation can be made yet.
@@ -116,8 +129,8 @@ impl Driver {
         self.waiting.push_back(Waiting { purpose: Purpose::Setup, id: 0, request, host: None });
     }
 
-    /// Begins the next operation, unless the program has one. Returns its line.
-    pub(crate) fn next_line(&mut self, ctx: &mut Context<'_, Hosted>) -> Option<String> {
+    /// Begins the next operation, unless the program has one.
+    pub(crate) fn next_order(&mut self, ctx: &mut Context<'_, Hosted>) -> Option<Order> {
         if self.open.is_some() {
             return None;
         }
@@ -134,8 +147,12 @@ impl Driver {
         let began = ctx.elapsed();
         let operation = Operation { client: self.client, host, request, began, end: None };
         self.open = Some((purpose, node, system.run().history.begin(operation)));
+        if self.has_commands() {
+            ctx.set_timer(Timer::Answer, system.timescale());
+            return Some(Order::Command(self.cluster.command(self.client, &line)));
+        }
         ctx.set_timer(Timer::Answer, system.timescale() * LONGEST_WAIT);
-        Some(format!("{line}\n"))
+        Some(Order::Line(format!("{line}\n")))
     }
 
     /// What is wrong with a client whose answer is overdue, unless a fault may explain that.
@@ -164,16 +181,48 @@ impl Driver {
         line: &str,
         ctx: &mut Context<'_, Hosted>,
     ) -> Result<Option<Result<(), String>>, String> {
-        let Some((purpose, node, place)) = self.open else {
+        if self.has_commands() {
+            self.output += &format!("{line}\n");
+            return Ok(None);
+        }
+        let Some(request) = self.open_request() else {
             let quote = String::from_iter(line.chars().take(200));
             return Err(format!(
                 "printed {quote} without an operation to answer. Each gets one line; other JSON belongs on standard error"
             ));
         };
-        let system = System::current();
-        let request = system.run().history.operations[place].request.clone();
-        let mut answer = request.answer(line)?;
-        (self.open, self.has_answered) = (None, true);
+        Ok(self.conclude(request.answer(line)?, ctx))
+    }
+
+    /// The same for the end of a command. `failure` says how it has ended, unless that was with success.
+    pub(crate) fn take_exit(
+        &mut self,
+        failure: Option<&str>,
+        ctx: &mut Context<'_, Hosted>,
+    ) -> Result<Option<Result<(), String>>, String> {
+        let request = self.open_request().expect("a command runs only for an operation");
+        let output = std::mem::take(&mut self.output);
+        let answer = match failure {
+            Some(end) => commands::failure(end),
+            None => request.answer_of_command(&output)?,
+        };
+        Ok(self.conclude(answer, ctx))
+    }
+
+    fn open_request(&self) -> Option<Request> {
+        let (_, _, place) = self.open?;
+        Some(System::current().run().history.operations[place].request.clone())
+    }
+
+    /// Ends the open operation.
+    fn conclude(
+        &mut self,
+        mut answer: Answer,
+        ctx: &mut Context<'_, Hosted>,
+    ) -> Option<Result<(), String>> {
+        let (system, request) = (System::current(), self.open_request().expect("it has one"));
+        let (purpose, node, place) = self.open.take().expect("it has one");
+        self.has_answered = true;
         ctx.cancel_timer(Timer::Answer);
         ctx.set_timer(Timer::Feed, AT_ONCE);
 
@@ -207,7 +256,7 @@ impl Driver {
         if result.is_ok() && request.only_reads() && system.tells_of_reads {
             ctx.announce(CoverageMark::LOCAL_READ.reached());
         }
-        Ok((purpose != Purpose::Setup).then_some(result))
+        (purpose != Purpose::Setup).then_some(result)
     }
 
     /// Plans the last round, once the faults have ended at `since`.

@@ -67,6 +67,13 @@ impl Cluster {
                 format!("no program printed a line that matches {text:?}"),
             );
         }
+        if let Some(pattern) = &self.keys.kill_process {
+            evidence.goal(
+                format!("kill_process {pattern:?}"),
+                run.has_killed_a_process,
+                format!("no `kill` found a process whose command line matches {pattern:?}"),
+            );
+        }
         run.assertions.add_to(evidence);
     }
 

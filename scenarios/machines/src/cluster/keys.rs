@@ -50,6 +50,14 @@ pub(super) struct Keys {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) sometimes: Vec<String>,
+    /// Time from the SIGTERM of a `stop` or a `deploy` until its SIGKILL; by default 10 timescales.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) grace: Option<Duration>,
+    /// Regular expression for a command line. With it, `kill` hits one such process, and not all of a machine.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) kill_process: Option<String>,
     /// System calls that get an error where they cannot be simulated, and do not fail the run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false))]
@@ -96,6 +104,8 @@ impl Default for Keys {
             all_serve: true,
             never: Vec::new(),
             sometimes: Vec::new(),
+            grace: None,
+            kill_process: None,
             decline: Vec::new(),
             unix_time: None,
             work_limit: Duration::from_secs(20),
@@ -138,18 +148,24 @@ pub(super) struct Group {
     #[serde(default, deserialize_with = "sim_core::bytes::size")]
     #[schemars(schema_with = "sim_core::bytes::schema")]
     pub(super) memory: Option<u64>,
+    /// Most processes that each machine can have at once; by default 256.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) processes: Option<u32>,
     /// Whether the command may exit with success.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) may_exit: bool,
 }
 
-/// The clients. Each reads one operation a line, and prints one answer.
+/// The clients: a program that reads operations and prints answers, or a command for each operation.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "MachineClient")]
 pub(super) struct Client {
-    /// What each client runs.
-    pub(super) command: Command,
+    /// What each client runs for a whole run.
+    pub(super) command: Option<Command>,
+    /// In place of that, the command for each kind of operation, such as `read` and `write`.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) commands: BTreeMap<String, Command>,
     /// Which operations it gets, and what must hold.
     pub(super) workload: Workload,
     /// Number of clients; by default 3.

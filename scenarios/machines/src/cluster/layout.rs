@@ -13,6 +13,7 @@ use super::keys::{Client, Group, Keys, Workload};
 use super::words::{Command, Scalar, Values, is_name};
 use super::{assertions, history, patterns};
 use crate::hosts::address;
+use crate::program::MOST_PROCESSES;
 use crate::{Node, Program, System};
 
 /// Each is a real process.
@@ -35,10 +36,13 @@ pub(crate) struct Cluster {
     pub(super) keys: Keys,
     pub(super) hosts: Vec<Host>,
     pub(super) clients: Vec<Program>,
+    /// For each client that runs a command for each operation, those by the names of the operations.
+    pub(super) commands: Vec<BTreeMap<String, Program>>,
     /// The hosts that operations name.
     pub(super) asked: Vec<NodeId>,
     pub(super) never: Vec<Regex>,
     pub(super) sometimes: Vec<Regex>,
+    kill_process: Option<Regex>,
     pub(super) errors: Vec<ConfigError>,
 }
 
@@ -48,9 +52,11 @@ impl Cluster {
             keys: keys.clone(),
             hosts: Vec::new(),
             clients: Vec::new(),
+            commands: Vec::new(),
             asked: Vec::new(),
             never: Vec::new(),
             sometimes: Vec::new(),
+            kill_process: None,
             errors: Vec::new(),
         };
         cluster.check_settings();
@@ -62,11 +68,17 @@ impl Cluster {
         }
         cluster.never = cluster.patterns("never", &keys.never);
         cluster.sometimes = cluster.patterns("sometimes", &keys.sometimes);
+        match keys.kill_process.as_deref().map(Regex::new).transpose() {
+            Ok(pattern) => cluster.kill_process = pattern,
+            Err(error) => {
+                cluster.refuse("kill_process", format!("this is no regular expression: {error}"))
+            }
+        }
         cluster
     }
 
     /// The machines of a group make the same mistake, which is told once.
-    fn refuse(&mut self, path: &str, reason: impl Into<String>) {
+    pub(super) fn refuse(&mut self, path: &str, reason: impl Into<String>) {
         let path = format!("protocol.{path}");
         if self.errors.iter().all(|known| known.path != path) {
             self.errors.push(ConfigError { path, reason: reason.into(), runnable: false });
@@ -182,7 +194,7 @@ impl Cluster {
         }
     }
 
-    fn program(
+    pub(super) fn program(
         &mut self,
         command: &Command,
         env: &BTreeMap<String, Scalar>,
@@ -232,6 +244,14 @@ impl Cluster {
             Some(_) => self.refuse(&format!("{path}.memory"), "it must be at least \"16MiB\""),
             None => {}
         }
+        match group.processes {
+            Some(most @ 1..=MOST_PROCESSES) => program = program.processes(most),
+            Some(_) => self.refuse(
+                &format!("{path}.processes"),
+                format!("it must be from 1 to {MOST_PROCESSES}"),
+            ),
+            None => {}
+        }
 
         let name_of = |written: &str| match values.fill(written)? {
             name if Path::new(&name).file_name().is_some() && !name.contains('\0') => Ok(name),
@@ -274,6 +294,7 @@ impl Cluster {
         if client.isolation.is_some() && client.workload != Workload::Append {
             self.refuse("client.isolation", "only the workload `append` has transactions");
         }
+        self.check_commands(client);
         if !(1..=MOST_HOSTS).contains(&count) {
             return self
                 .refuse("client.count", format!("there can be from 1 to {MOST_HOSTS} clients"));
@@ -282,8 +303,10 @@ impl Cluster {
         for index in 0..count {
             let values =
                 self.values(&format!("c{index}"), index, self.hosts.len() + index as usize);
-            let program =
-                self.program(&client.command, &client.env, &values, ["client", "command"]);
+            let program = match &client.command {
+                Some(command) => self.program(command, &client.env, &values, ["client", "command"]),
+                None => self.add_commands(client, values),
+            };
             self.clients.push(program);
         }
     }
@@ -313,6 +336,14 @@ impl Cluster {
 
     pub(crate) const fn has_clients(&self) -> bool {
         !self.clients.is_empty()
+    }
+
+    pub(crate) const fn has_commands(&self) -> bool {
+        !self.commands.is_empty()
+    }
+
+    pub(crate) const fn kill_process(&self) -> Option<&Regex> {
+        self.kill_process.as_ref()
     }
 
     pub(crate) const fn work_limit(&self) -> Duration {

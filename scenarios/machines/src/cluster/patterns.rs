@@ -24,7 +24,7 @@ struct Never(Arc<Cluster>);
 
 impl Checker<u32, Note> for Never {
     fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
-        let Line { node, text } = line(entry)?;
+        let Line { node, text, .. } = line(entry)?;
         let pattern = self.0.never.iter().find(|pattern| pattern.is_match(text))?;
         let host = System::current().label(NodeId(*node as u32));
         let quote = String::from_iter(text.chars().take(QUOTED));

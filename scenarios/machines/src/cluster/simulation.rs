@@ -33,7 +33,7 @@ use super::patterns::NEVER;
 use super::{Cluster, export};
 use crate::duties::RECOVERY;
 use crate::invariant::NO_PANIC;
-use crate::protocol::DISK;
+use crate::protocol::{DISK, GRACE};
 use crate::{Hosted, System, lock, real_files, runtime, strictness};
 
 /// An event with its system calls takes about so many times as long as an event of Raft.
@@ -119,6 +119,8 @@ fn build(
         "split_writes": keys.split_writes,
         "start_up": keys.start_up,
         "all_serve": keys.all_serve,
+        "grace": keys.grace.unwrap_or(cluster.keys.timescale * GRACE),
+        "deploy_stops": true,
         "may_exit": Vec::from_iter(may_exit.map(|(node, _)| node)),
     });
     let inner =
@@ -290,7 +292,8 @@ impl Programs for Machines {
                 runtime::check(program).map_err(|reason| format!("{} {reason}", host.name))?;
             }
         }
-        if let Some(program) = self.cluster.clients.first() {
+        let commands = self.cluster.commands.first().into_iter().flat_map(BTreeMap::values);
+        for program in self.cluster.clients.first().into_iter().chain(commands) {
             runtime::check(program).map_err(|reason| format!("the client {reason}"))?;
         }
         self.system(false).map(drop)

@@ -19,10 +19,14 @@ use super::epoll::Epoll;
 use super::files::File;
 use super::interfaces::Netlink;
 use super::pipes::End;
+use super::signal_files::SignalFile;
 use super::socket::Socket;
 use super::threads::{MOST_GENERATED_BYTES, Thread};
 use super::tree::Tree;
 use crate::lock;
+
+/// The flags that every call takes which makes a descriptor. Those of sockets, timers and others have the same values.
+pub(super) const COMMON_FLAGS: i32 = O_NONBLOCK | O_CLOEXEC;
 
 /// What one or more descriptors stand for.
 pub(super) struct Description {
@@ -37,6 +41,7 @@ pub(super) enum Kind {
     Counter(Arc<Mutex<Counter>>),
     Pipe(End),
     Netlink(Mutex<Netlink>),
+    Signals(Mutex<SignalFile>),
     /// `/dev/urandom`.
     Random,
     /// `/dev/null`.
@@ -50,6 +55,10 @@ pub(super) enum Kind {
 }
 
 impl Description {
+    fn new(kind: Kind, flags: i32) -> Arc<Self> {
+        Arc::new(Self { kind, flags: AtomicI32::new(flags & !O_CLOEXEC) })
+    }
+
     pub(super) fn flags(&self) -> i32 {
         self.flags.load(Relaxed)
     }
@@ -65,6 +74,7 @@ impl Description {
             Kind::Counter(counter) => lock(counter).watch(cx),
             Kind::Pipe(end) => end.watch(cx),
             Kind::Netlink(socket) => lock(socket).watch(cx),
+            Kind::Signals(file) => lock(file).watch(cx),
             Kind::File(_) | Kind::Random | Kind::Null | Kind::Zero => EPOLLIN | EPOLLOUT,
             Kind::Output(_) => EPOLLOUT,
             Kind::Epoll(_) | Kind::Real(_) => 0,
@@ -81,6 +91,8 @@ pub(super) struct Table {
     range: Option<u16>,
     first: Fd,
     open: Vec<Option<Arc<Description>>>,
+    /// The open ones that `execve` closes.
+    pub(super) transient: BTreeSet<Fd>,
 }
 
 impl Table {
@@ -94,8 +106,20 @@ impl Table {
         Self {
             range: Some(range),
             first: FIRST_FD + Fd::from(range) * MOST_DESCRIPTORS as Fd,
-            open: Vec::new(),
+            ..Self::default()
         }
+    }
+
+    /// That of a child. It shares all but a `signalfd`, which has the signals of the process that reads it.
+    pub(super) fn copy(&self) -> Self {
+        let mut open = self.open.clone();
+        for description in open.iter_mut().flatten() {
+            if let Kind::Signals(file) = &description.kind {
+                let own = Kind::Signals(Mutex::new(SignalFile::new(lock(file).set)));
+                *description = Description::new(own, description.flags());
+            }
+        }
+        Self { open, transient: self.transient.clone(), ..*self }
     }
 
     fn place(&mut self, fd: Fd) -> Option<&mut Option<Arc<Description>>> {
@@ -107,6 +131,7 @@ impl Table {
     }
 
     pub(super) fn remove(&mut self, fd: Fd) -> Option<Arc<Description>> {
+        self.transient.remove(&fd);
         self.place(fd)?.take()
     }
 
@@ -156,12 +181,26 @@ impl Thread {
     }
 
     pub(super) fn add(&self, kind: Kind, flags: i32) -> Result<Fd> {
-        lock(&self.tree.descriptors)
-            .insert(Arc::new(Description { kind, flags: AtomicI32::new(flags) }), 0)
+        self.add_description(Description::new(kind, flags), flags)
+    }
+
+    /// Of the flags, only `O_CLOEXEC` counts.
+    pub(super) fn add_description(&self, description: Arc<Description>, flags: i32) -> Result<Fd> {
+        let mut table = lock(&self.process.descriptors);
+        let fd = table.insert(description, 0)?;
+        table.transient.extend((flags & O_CLOEXEC != 0).then_some(fd));
+        Ok(fd)
+    }
+
+    /// Closes a descriptor if it is open, without waiting for anything.
+    pub(super) fn discard(&self, fd: Fd) {
+        self.release_locks_at(fd);
+        let closed = lock(&self.process.descriptors).remove(fd);
+        drop(closed);
     }
 
     pub(super) fn description(&self, fd: Fd) -> Result<Arc<Description>> {
-        let mut table = lock(&self.tree.descriptors);
+        let mut table = lock(&self.process.descriptors);
         match table.get(fd) {
             Some(description) if matches!(description.kind, Kind::Real(3..)) => Err(opened_outside()),
             Some(description) => Ok(description),
@@ -205,7 +244,7 @@ impl Thread {
 /// Wakes the runtime of another node, if that still runs. Nodes that share a channel of tokio call each other's wakers.
 fn wake_foreign(fd: Fd) {
     for tree in Tree::all() {
-        if let Some(description) = lock(&tree.descriptors).get(fd)
+        if let Some(description) = lock(&tree.first.descriptors).get(fd)
             && let Kind::Counter(counter) = &description.kind
         {
             lock(counter).add(1);
@@ -217,11 +256,17 @@ impl Descriptors for Thread {
     fn read(&self, fd: Fd, most: usize) -> Result<Vec<u8>> {
         let description = self.description(fd)?;
         match &description.kind {
-            Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => Ok(self.receive(fd, most, 0)?.0),
+            Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => {
+                let (bytes, _) = self.receive(fd, most, 0)?;
+                self.take_enclosed(0, 0).map(|_| bytes)
+            }
             Kind::File(_) => self.read_file(fd, most, None),
             Kind::Counter(counter) => self.transfer(description.is_blocking(), None, |cx| {
                 lock(counter).poll_take(cx).map(|count| Ok(count.to_ne_bytes().to_vec()))
             }),
+            Kind::Signals(file) => {
+                self.transfer(description.is_blocking(), None, |cx| lock(file).poll_read(most, cx))
+            }
             Kind::Random => Ok(self.random(most)),
             Kind::Zero => Ok(vec![0; most.min(MOST_GENERATED_BYTES)]),
             Kind::Null | Kind::Real(_) => Ok(Vec::new()),
@@ -249,17 +294,22 @@ impl Descriptors for Thread {
             Kind::Real(_) => std::io::Write::write_all(&mut std::io::stderr(), bytes)?,
             Kind::Output(stream) => self.print(*stream, bytes),
             Kind::Random | Kind::Null | Kind::Zero => {}
-            Kind::Epoll(_) => return Err(Errno(EINVAL)),
+            Kind::Epoll(_) | Kind::Signals(_) => return Err(Errno(EINVAL)),
         }
         Ok(bytes.len())
     }
 
     fn close(&self, fd: Fd) -> Result {
         self.pass_real(fd)?;
+        self.release_locks_at(fd);
+        let mut table = lock(&self.process.descriptors);
         // A waker of another node or run may close what that had.
-        let Some(closed) = lock(&self.tree.descriptors).place(fd).map(Option::take) else {
-            return if self.is_of_program() { Err(Errno(EBADF)) } else { Ok(()) };
-        };
+        if table.place(fd).is_none() && !self.is_of_program() {
+            return Ok(());
+        }
+        let closed = table.remove(fd);
+        drop(table);
+
         match Arc::into_inner(closed.ok_or(Errno(EBADF))?).map(|last| last.kind) {
             Some(Kind::Socket(socket)) => self.close_socket(socket),
             other => drop(other),
@@ -272,7 +322,18 @@ impl Descriptors for Thread {
             return self.add(Kind::Real(fd), O_RDWR);
         }
         let description = self.description(fd)?;
-        lock(&self.tree.descriptors).insert(description, lowest)
+        lock(&self.process.descriptors).insert(description, lowest)
+    }
+
+    fn closes_on_exec(&self, fd: Fd, new: Option<bool>) -> Result<bool> {
+        self.description(fd)?;
+        let transient = &mut lock(&self.process.descriptors).transient;
+        match new {
+            Some(true) => _ = transient.insert(fd),
+            Some(false) => _ = transient.remove(&fd),
+            None => {}
+        }
+        Ok(transient.contains(&fd))
     }
 
     fn flags(&self, fd: Fd) -> Result<i32> {
@@ -289,7 +350,7 @@ impl Descriptors for Thread {
     fn event(&self, count: u64, flags: i32) -> Result<Fd> {
         self.add(
             Kind::Counter(Counter::event(count, flags & EFD_SEMAPHORE != 0)),
-            O_RDWR | flags & O_NONBLOCK,
+            O_RDWR | flags & COMMON_FLAGS,
         )
     }
 
@@ -336,14 +397,14 @@ impl Descriptors for Thread {
         }
     }
 
-    fn epoll(&self) -> Result<Fd> {
-        self.add(Kind::Epoll(Epoll::default()), 0)
+    fn epoll(&self, flags: i32) -> Result<Fd> {
+        self.add(Kind::Epoll(Epoll::default()), flags & O_CLOEXEC)
     }
 
     fn watch(&self, epoll: Fd, operation: i32, fd: Fd, interest: Option<epoll_event>) -> Result {
         let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
         let Some(interest) = interest else { return epoll.remove(fd) };
-        let own = lock(&self.tree.descriptors).get(fd);
+        let own = lock(&self.process.descriptors).get(fd);
         let watched = own.map_or_else(|| self.description(fd), Ok)?;
         match watched.kind {
             Kind::File(_) | Kind::Null => Err(Errno(EPERM)),

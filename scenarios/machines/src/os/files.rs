@@ -21,8 +21,9 @@ use synod_tracer::{At, Descriptors as _, Fd, Files, RangeLock, Result, Status};
 use super::console::REPORTS;
 use super::descriptors::Kind;
 use super::locks::{Family, Held};
-use super::paths::{Entry, is_of_system};
+use super::paths::{Entry, check_device, is_of_system};
 use super::threads::Thread;
+use super::tree::Phase;
 use crate::cluster::assertions;
 use crate::disk::{Attributes, CAPACITY, Change, DIRECTORY, Inode, identity, shown};
 use crate::file::OpenFile;
@@ -37,8 +38,6 @@ const MOST_READ_BYTES: usize = 0x7fff_f000;
 
 /// So much is read beyond the length of a real file, which may have grown. Those of `/proc` have the length 0.
 const SPARE_BYTES: u64 = 4096;
-
-const UMASK: u32 = 0o022;
 
 pub(super) struct File {
     open: OpenFile,
@@ -73,6 +72,13 @@ const fn check_alignment(flags: i32, start: u64, count: usize) -> Result {
     if flags & O_DIRECT == 0 || is_aligned { Ok(()) } else { Err(Errno(EINVAL)) }
 }
 
+/// The descriptor that a path stands for.
+fn descriptor_at(path: &str) -> Option<Fd> {
+    let standard = ["/dev/stdin", "/dev/stdout", "/dev/stderr"].iter().position(|it| *it == path);
+    let number = || path.strip_prefix("/dev/fd/").or(path.strip_prefix("/proc/self/fd/"));
+    standard.map(|fd| fd as Fd).or_else(|| number()?.parse().ok())
+}
+
 /// The caller chooses `most`, so that must not decide the size of the buffer.
 fn read_real(file: &fs::File, entry: Entry, start: u64, most: usize) -> Result<Vec<u8>> {
     let Entry::RealFile { length, .. } = entry else { unreachable!("no other is real") };
@@ -95,7 +101,7 @@ impl Thread {
     }
 
     fn for_each_file(&self, action: impl Fn(&mut File)) {
-        for description in lock(&self.tree.descriptors).descriptions() {
+        for description in self.tree.descriptions() {
             if let Kind::File(file) = &description.kind {
                 action(&mut lock(file));
             }
@@ -144,7 +150,7 @@ impl Thread {
     /// Reads at an offset, or at the position.
     pub(super) fn read_file(&self, fd: Fd, most: usize, offset: Option<u64>) -> Result<Vec<u8>> {
         if self.with_file(fd, |file, _| Ok(file.real.is_none()))? {
-            self.delay();
+            self.delay_at_file();
             self.preempt()?;
         }
         self.with_file(fd, |file, flags| {
@@ -165,7 +171,7 @@ impl Thread {
     }
 
     pub(super) fn write_file(&self, fd: Fd, bytes: &[u8], offset: Option<u64>) -> Result<usize> {
-        self.delay();
+        self.delay_at_file();
         self.preempt()?;
         let count = self.with_file(fd, |file, flags| {
             let open = file.writable(flags)?;
@@ -220,16 +226,17 @@ impl Thread {
     }
 
     fn set_attributes_of_new(&self, identity: u64, mode: u32) {
-        let owner = self.tree.program.as_ref().map(|it| lock(&it.identity).map(|ids| ids[1]));
+        let owner = self.is_of_program().then(|| self.process.owner());
+        let umask = self.process.inherited().umask;
         self.set_attribute(identity, |own| {
-            (own.mode, own.owner) = (Some(mode & !S_IFMT & !UMASK), owner);
+            (own.mode, own.owner) = (Some(mode & !S_IFMT & !umask), owner);
         });
     }
 
     /// After a crash this succeeds at once. Careful code exits when a sync fails, and that would leak its thread.
     pub(super) fn wait_until_durable(&self, mark: DiskMark) -> Result {
         self.block(None, |cx| {
-            if self.has_crashed() {
+            if self.tree.phase() > Phase::Running {
                 Poll::Ready(Ok(()))
             } else {
                 self.machine().lock().disk.poll_durable(mark, cx).map(Ok)
@@ -250,8 +257,10 @@ impl Files for Thread {
             Some("/dev/urandom" | "/dev/random") => return self.add(Kind::Random, flags),
             Some("/dev/null") => return self.add(Kind::Null, flags),
             Some("/dev/zero") => return self.add(Kind::Zero, flags),
-            Some("/dev/stdout") if self.is_of_program() => return self.duplicate(STDOUT_FILENO, 0),
-            Some("/dev/stderr") if self.is_of_program() => return self.duplicate(STDERR_FILENO, 0),
+            Some(path) if let Some(fd) = descriptor_at(path).filter(|_| self.is_of_program()) => {
+                return self
+                    .add_description(self.description(fd).map_err(|_| Errno(ENOENT))?, flags);
+            }
             Some(assertions::FILE) if self.machine().system().cluster.is_some() => {
                 return self.add(Kind::Output(REPORTS), flags);
             }
@@ -448,7 +457,7 @@ impl Files for Thread {
     }
 
     fn lock(&self, fd: Fd, operation: i32) -> Result {
-        let whole = |kind| RangeLock { kind, start: 0, end: u64::MAX, is_of_process: false };
+        let whole = |kind| RangeLock { kind, start: 0, end: u64::MAX, process: None };
         let kind = match operation & !LOCK_NB {
             LOCK_SH => F_RDLCK,
             LOCK_EX => F_WRLCK,
@@ -564,6 +573,7 @@ impl Files for Thread {
             return Err(Errno(EPERM));
         }
         self.check_free(&to)?;
+        check_device(&from, &to)?;
         let inode = self.own(&from)?;
         tell(|| format!("links {} to {}", shown(&to), shown(&from)));
         self.machine().lock().disk.change(Change::Create(to, inode));

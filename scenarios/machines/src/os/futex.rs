@@ -1,7 +1,7 @@
 //! Futexes, of which the locks, channels and condition variables of Rust are made.
 //!
 //! All closures have one address space, so they have one table. They also share statics with threads outside the
-//! simulation. A program has its own.
+//! simulation. Each process of a program has its own.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard};
@@ -15,6 +15,7 @@ use synod_tracer::{Futex, Result};
 use super::threads::Thread;
 use super::tree::OUTSIDE_LOCK_TIME;
 use crate::lock;
+use crate::machine::wake;
 
 static FUTEXES: Mutex<Futexes> = Mutex::new(Futexes {
     waiting: BTreeMap::new(),
@@ -48,7 +49,7 @@ impl Futexes {
 
 impl Thread {
     fn futexes(&self) -> MutexGuard<'_, Futexes> {
-        lock(self.tree.program.as_ref().map_or(&FUTEXES, |program| &program.futexes))
+        lock(if self.is_of_program() { &self.process.futexes } else { &FUTEXES })
     }
 
     pub(super) fn wait_at(&self, futex: &Futex<'_>, timeout: Option<Duration>) -> Result {
@@ -102,6 +103,24 @@ impl Thread {
             self.fail_with_caller("wakes a thread that ended with an earlier boot or run");
         }
         woken.len()
+    }
+
+    /// A shared word may have another address in each process, but has the same place in its page. A waiter must expect to
+    /// be woken for nothing, so that place is enough to tell.
+    pub(super) fn wake_other_processes(&self, address: usize) -> usize {
+        const PAGE_BYTES: usize = 4096;
+        let mut count = 0;
+        for process in self.tree.running().iter().filter(|it| it.id != self.process.id) {
+            lock(&process.futexes).waiting.retain(|other, threads| {
+                let is_meant = other % PAGE_BYTES == address % PAGE_BYTES;
+                if is_meant {
+                    count += threads.len();
+                    wake(threads);
+                }
+                !is_meant
+            });
+        }
+        count
     }
 
     pub(super) fn abandon_futex(&self) {

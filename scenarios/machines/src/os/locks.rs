@@ -28,7 +28,7 @@ pub(super) struct Held {
 impl Held {
     fn release(&mut self, freed: RangeLock) {
         for held in std::mem::take(&mut self.ranges) {
-            if held.is_of_process != freed.is_of_process {
+            if held.process != freed.process {
                 self.ranges.push(held);
                 continue;
             }
@@ -58,7 +58,7 @@ impl Thread {
         let Kind::File(file) = &own.kind else { return Err(Errno(EINVAL)) };
         let identity = lock(file).identity();
 
-        for other in lock(&self.tree.descriptors).descriptions() {
+        for other in &self.tree.descriptions() {
             if let Kind::File(file) = &other.kind
                 && lock(file).identity() == identity
             {
@@ -66,6 +66,15 @@ impl Thread {
             }
         }
         Ok(())
+    }
+
+    /// Closing any descriptor of a file ends all locks that the process has on it.
+    pub(super) fn release_locks_at(&self, fd: Fd) {
+        if self.is_of_program() && self.process.life().has_locks {
+            let process = Some(self.process.id);
+            let all = RangeLock { kind: F_UNLCK, start: 0, end: u64::MAX, process };
+            _ = self.for_each_held(fd, Family::Fcntl, |held, _| held.release(all));
+        }
     }
 
     /// A lock that is in the way. Its end wakes the caller.
@@ -80,7 +89,7 @@ impl Thread {
         self.for_each_held(fd, family, |held, is_own| {
             for other in &held.ranges {
                 let has_same_owner =
-                    other.is_of_process == wanted.is_of_process && (is_own || other.is_of_process);
+                    other.process == wanted.process && (is_own || other.process.is_some());
                 let overlaps = other.start < wanted.end && wanted.start < other.end;
                 if overlaps && !has_same_owner && [other.kind, wanted.kind].contains(&F_WRLCK) {
                     found = found.or(Some(*other));
@@ -101,8 +110,9 @@ impl Thread {
         if wanted.kind != F_UNLCK && self.conflict(fd, family, wanted, cx)?.is_some() {
             return Poll::Pending;
         }
+        self.process.life().has_locks |= wanted.process.is_some();
         Poll::Ready(self.for_each_held(fd, family, |held, is_own| {
-            if is_own || wanted.is_of_process {
+            if is_own || wanted.process.is_some() {
                 held.release(wanted);
             }
             if is_own && wanted.kind != F_UNLCK {

@@ -23,17 +23,24 @@ impl Thread {
     }
 
     pub(super) fn real_mappings(&self) -> Result<Vec<Mapping>> {
-        let program = self.tree.program.as_ref();
-        Ok(Mapping::all(program.map_or_else(std::process::id, |program| program.real_id))?)
+        match self.process.real() {
+            Some(real) => Ok(Mapping::all(real.id())?),
+            None if self.is_of_program() => Ok(Vec::new()),
+            None => Ok(Mapping::all(std::process::id())?),
+        }
     }
 
     /// The simulated file of a shared mapping.
-    fn mapped_file(&self, mapping: &Mapping) -> Option<OpenFile> {
+    pub(super) fn mapped_inode(&self, mapping: &Mapping) -> Option<Inode> {
         if !mapping.access.ends_with('s') {
             return None;
         }
         let is_copy = |copy: &File| copy.metadata().is_ok_and(|it| it.ino() == mapping.inode);
-        let inode = self.machine().lock().disk.mirrored(is_copy)?;
+        self.machine().lock().disk.mirrored(is_copy)
+    }
+
+    fn mapped_file(&self, mapping: &Mapping) -> Option<OpenFile> {
+        let inode = self.mapped_inode(mapping)?;
         let path = self.machine().lock().disk.image.path_of(inode)?.clone();
         Some(OpenFile::new(self.machine(), path, inode))
     }

@@ -3,9 +3,10 @@
 //! Each start of a node is a `Tree` of real threads, of which the first runs an ordinary tokio runtime. Only one thread runs at a
 //! time, and only during a step of the kernel. A call that would block hands the turn on, and once all threads wait,
 //! the kernel learns their next deadline. Sockets and files are those of the `Machine`. If the node executes a program, each
-//! thread stands for one of a real process instead.
+//! thread stands for one of a real process instead, and the tree can have further processes.
 
 mod scheduler;
+mod process;
 mod tree;
 mod threads;
 mod call_time;
@@ -30,6 +31,11 @@ mod refusal;
 mod panic_lines;
 mod console;
 mod program;
+mod children;
+mod executables;
+mod alarms;
+mod signal_files;
+mod segments;
 #[cfg(target_arch = "x86_64")]
 pub(super) mod traced;
 #[cfg(feature = "closures")]

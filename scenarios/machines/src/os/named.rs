@@ -1,6 +1,6 @@
 //! The Unix sockets of a program that are made without a peer. Servers listen on one for their tools, or for themselves.
 //!
-//! Each is made as a pair. `connect` hands the other end to a listener, which only the same process can have.
+//! Each is made as a pair. `connect` hands the other end to a listener, which only the same node can have.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ffi::OsStr;
@@ -13,7 +13,7 @@ use synod_tracer::Error::{Errno, Refused};
 use synod_tracer::libc::*;
 use synod_tracer::{At, Fd, Result};
 
-use super::descriptors::{Description, Kind};
+use super::descriptors::{COMMON_FLAGS, Description, Kind};
 use super::pipes::End;
 use super::threads::Thread;
 use crate::disk::{Inode, shown};
@@ -29,7 +29,7 @@ pub(super) enum Place {
     Abstract(Vec<u8>),
 }
 
-/// The sockets of a process that have a name.
+/// The sockets of a node that have a name.
 pub(super) type Bound = BTreeMap<Place, Weak<Mutex<Naming>>>;
 
 /// What an end of a pair has beyond its buffers.
@@ -37,6 +37,8 @@ pub(super) type Bound = BTreeMap<Place, Weak<Mutex<Naming>>>;
 pub(super) struct Naming {
     /// Its own name and that of its peer, as their bytes of `sun_path`.
     pub(super) names: [Vec<u8>; 2],
+    /// The process, the user and the group that have bound or connected each of the two.
+    pub(super) credentials: [Option<[u32; 3]>; 2],
     /// The other end, until it connects.
     peer: Option<Box<End>>,
     /// The connections that wait, if it listens.
@@ -93,12 +95,17 @@ fn path_in(name: &[u8]) -> Option<At<'_>> {
 }
 
 impl Thread {
+    pub(super) fn credentials(&self) -> [u32; 3] {
+        let [user, group] = self.process.owner();
+        [self.process.id, user, group]
+    }
+
     pub(super) fn unix_socket(&self, socket_type: i32, flags: i32) -> Result<Fd> {
         let [own, peer] = End::pair(Some(socket_type));
         let is_of_datagrams = socket_type == SOCK_DGRAM;
         *lock(&own.naming) =
             Naming { peer: Some(Box::new(peer)), is_of_datagrams, ..Naming::default() };
-        self.add(Kind::Pipe(own), O_RDWR | flags & SOCK_NONBLOCK)
+        self.add(Kind::Pipe(own), O_RDWR | flags & COMMON_FLAGS)
     }
 
     pub(super) fn bind_to_name(&self, fd: Fd, name: &[u8]) -> Result {
@@ -125,6 +132,7 @@ impl Thread {
         }
         bound.insert(place, Arc::downgrade(naming));
         lock(naming).names[0] = own_name;
+        lock(naming).credentials[0] = Some(self.credentials());
         Ok(())
     }
 
@@ -152,6 +160,8 @@ impl Thread {
         let peer = own.peer.take().ok_or(Errno(EISCONN))?;
         own.names[1].clone_from(&listener.names[0]);
         lock(&peer.naming).names = [own.names[1].clone(), own.names[0].clone()];
+        own.credentials[1] = listener.credentials[0];
+        lock(&peer.naming).credentials[1] = Some(self.credentials());
         listener.backlog.get_or_insert_default().push_back(*peer);
         wake(&mut listener.waiting);
         Ok(())

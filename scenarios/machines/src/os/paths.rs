@@ -16,7 +16,7 @@ use synod_tracer::{Result, Status, memory_file};
 
 use super::system_files::is_described;
 use super::threads::Thread;
-use crate::disk::{Change, DIRECTORY, Inode, identity, is_within, shown};
+use crate::disk::{Change, DIRECTORY, IN_MEMORY, Inode, identity, is_in_memory, is_within, shown};
 use crate::logs::tell;
 
 /// std reads the processors of a container from this, which would differ between machines.
@@ -25,6 +25,11 @@ const CGROUPS: &str = "/proc/self/cgroup";
 /// Where libraries look for their configuration, mostly once in a program.
 pub(super) fn is_of_system(path: &Path) -> bool {
     ["/proc", "/sys", "/etc", "/usr", "/lib"].iter().any(|root| is_within(path, Path::new(root)))
+}
+
+/// Checks that a name stays within its file system.
+pub(super) fn check_device(from: &Path, to: &Path) -> Result {
+    if is_in_memory(from) == is_in_memory(to) { Ok(()) } else { Err(Errno(EXDEV)) }
 }
 
 /// What is at a path.
@@ -47,22 +52,24 @@ impl Thread {
     }
 
     /// The real path, unless the node has replaced it.
-    fn real(&self, key: &Path) -> Option<PathBuf> {
+    pub(super) fn real(&self, key: &Path) -> Option<PathBuf> {
         let is_hidden = self.machine().lock().disk.image.hides(key);
         match &self.tree.program {
             _ if key == CGROUPS || is_hidden => None,
             // The real files there tell of the test's process and of the real machine, and change all the time.
-            Some(program) if is_described(key) => {
-                self.system_link(key).filter(|target| *target == program.executable)
-            }
+            Some(_) if is_described(key) => self.system_link(key).filter(|_| key.ends_with("exe")),
+            Some(_) if is_in_memory(key) => None,
             _ => Some(self.absolute(key)),
         }
     }
 
     /// Whether a path belongs to the system, or to the runtime or the libraries of a program. Stories and notes leave those out.
-    fn is_installed(&self, key: &Path) -> bool {
-        let Some(program) = &self.tree.program else { return false };
-        let bin = program.executable.parent().filter(|folder| folder.ends_with("bin"));
+    pub(super) fn is_installed(&self, key: &Path) -> bool {
+        if !self.is_of_program() {
+            return false;
+        }
+        let executable = self.process.inherited().executable.clone();
+        let bin = executable.parent().filter(|folder| folder.ends_with("bin"));
         let prefix = bin.and_then(Path::parent).filter(|prefix| prefix.parent().is_some());
         let is_of_library = |text: &str| {
             ["site-packages/", "node_modules/", ".so."].iter().any(|it| text.contains(it))
@@ -132,6 +139,7 @@ impl Thread {
         let real = match self.real(key) {
             Some(path) => fs::metadata(path)?,
             None if self.is_made_up(key) => return self.made_up_entry(key),
+            None if key == IN_MEMORY => return Ok(Entry::Directory),
             None => return Err(Errno(ENOENT)),
         };
         if real.is_dir() {
@@ -275,6 +283,7 @@ impl Thread {
 
     pub(super) fn move_entry(&self, from: &Path, to: &Path, may_replace: bool) -> Result {
         let is_directory = self.entry(from)? == Entry::Directory;
+        check_device(from, to)?;
         if self.absolute(to).starts_with(self.absolute(from)) {
             return if from == to { Ok(()) } else { Err(Errno(EINVAL)) };
         }

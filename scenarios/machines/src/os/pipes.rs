@@ -1,6 +1,7 @@
-//! Pipes and pairs of Unix sockets. Both ends are in one process, so no fault concerns them.
+//! Pipes and pairs of Unix sockets. Both ends are on one machine, so no fault concerns them.
 
 use std::collections::VecDeque;
+use std::ops::Range;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
@@ -8,6 +9,7 @@ use synod_tracer::Error::Errno;
 use synod_tracer::Result;
 use synod_tracer::libc::*;
 
+use super::descriptors::Description;
 use super::named::Naming;
 use super::options::Options;
 use crate::lock;
@@ -18,12 +20,18 @@ use crate::udp::BUFFER_BYTES;
 const PIPE_BYTES: usize = 65_536;
 const LARGEST_PIPE: usize = 1 << 20;
 
+/// The descriptors that go with a message.
+type Enclosed = Vec<Arc<Description>>;
+
 /// One direction.
 #[derive(Default)]
 struct Buffer {
     bytes: VecDeque<u8>,
     /// The lengths of its datagrams.
     lengths: VecDeque<usize>,
+    /// Each with the places of the bytes that it was sent with, and the number of bytes that have been read.
+    enclosed: VecDeque<(Range<usize>, Enclosed)>,
+    taken: usize,
     /// That of a pipe, if it has been set.
     capacity: Option<usize>,
     /// Whether either end has closed it, or shut it down.
@@ -98,7 +106,7 @@ impl End {
         most: usize,
         peeks: bool,
         cx: &Context<'_>,
-    ) -> Poll<Result<Vec<u8>>> {
+    ) -> Poll<Result<(Vec<u8>, Enclosed)>> {
         if lock(&self.naming).is_unconnected() && !self.has_datagrams() {
             return Poll::Ready(Err(Errno(EINVAL)));
         }
@@ -111,17 +119,31 @@ impl End {
             return wait(&mut buffer.waiting, cx);
         }
 
+        // A read ends with the first message that has descriptors.
+        let places = buffer.enclosed.front().map(|(places, _)| places.clone());
+        let most = places.as_ref().map_or(most, |places| most.min(places.end - buffer.taken));
         let count = buffer.lengths.front().copied().unwrap_or(buffer.bytes.len().min(most));
         let bytes = buffer.bytes.make_contiguous()[..count].to_vec();
-        if !peeks {
-            buffer.bytes.drain(..count);
-            buffer.lengths.pop_front();
-            wake(&mut buffer.waiting);
+        if peeks {
+            return Poll::Ready(Ok((bytes, Vec::new())));
         }
-        Poll::Ready(Ok(bytes))
+
+        buffer.bytes.drain(..count);
+        buffer.lengths.pop_front();
+        buffer.taken += count;
+        wake(&mut buffer.waiting);
+        let is_reached = places.is_some_and(|places| places.start < buffer.taken);
+        let enclosed = buffer.enclosed.pop_front_if(|_| is_reached).unwrap_or_default().1;
+        Poll::Ready(Ok((bytes, enclosed)))
     }
 
-    pub(super) fn poll_write(&self, bytes: &[u8], cx: &Context<'_>) -> Poll<Result<usize>> {
+    /// It takes the descriptors along with the first of the bytes.
+    pub(super) fn poll_write(
+        &self,
+        bytes: &[u8],
+        enclosed: &mut Enclosed,
+        cx: &Context<'_>,
+    ) -> Poll<Result<usize>> {
         if lock(&self.naming).is_unconnected() {
             return Poll::Ready(Err(Errno(ENOTCONN)));
         }
@@ -140,6 +162,10 @@ impl End {
         let is_atomic = self.has_datagrams() || bytes.len() <= PIPE_BUF;
         if count < bytes.len() && (is_atomic || count == 0) {
             return wait(&mut buffer.waiting, cx);
+        }
+        if count > 0 && !enclosed.is_empty() {
+            let start = buffer.taken + buffer.bytes.len();
+            buffer.enclosed.push_back((start..start + count, std::mem::take(enclosed)));
         }
         buffer.bytes.extend(&bytes[..count]);
         buffer.lengths.extend(self.has_datagrams().then_some(count));

@@ -1,7 +1,7 @@
-//! What the process of a program has beyond that of a closure, and the calls that only a program makes.
+//! What the tree of a program has beyond that of a closure, and the calls that only a program makes.
 
-use std::path::PathBuf;
 use std::sync::Mutex;
+use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
@@ -10,14 +10,12 @@ use synod_tracer::libc::*;
 use synod_tracer::{At, Clock, Descriptors as _, Ending, Fd, Programs, Result};
 
 use super::console::{Console, REPORTS};
-use super::futex::Futexes;
 use super::paths::Entry;
 use super::threads::Thread;
-use crate::Line;
-use crate::lock;
 use crate::machine::Output;
 use crate::problem::{Note, Value};
 use crate::supervisor::Cause;
+use crate::{Line, Uncompared, lock};
 
 /// What the programs of a file may print in one run. All of it is kept.
 const MOST_PRINTED_LINES: usize = 100_000;
@@ -25,18 +23,14 @@ const MOST_PRINTED_BYTES: usize = 32 << 20;
 
 #[derive(Default)]
 pub(super) struct Own {
-    pub(super) executable: PathBuf,
-    /// The number of the real process.
-    pub(super) real_id: u32,
-    /// The user and the group as which it has started, and the numbers that it has now.
+    /// The user and the group as which it has started.
     pub(super) user: [u32; 2],
-    pub(super) identity: Mutex<[[u32; 3]; 2]>,
     pub(super) memory: u64,
-    /// Its working directory, as a name on its disk.
-    pub(super) directory: Mutex<PathBuf>,
+    pub(super) most_processes: u32,
     pub(super) bound: Mutex<super::named::Bound>,
-    pub(super) futexes: Mutex<Futexes>,
     pub(super) console: Mutex<Console>,
+    /// Whether a fault has asked it to shut down.
+    pub(super) is_stopping: AtomicBool,
 }
 
 impl Thread {
@@ -56,14 +50,16 @@ impl Thread {
 
         let id = machine.lock().id;
         let is_of_client = stream == 0 && !system.is_node(id);
+        let is_of_command = system.cluster.as_ref().is_some_and(|cluster| cluster.has_commands());
         let mut console = lock(&self.program().console);
         for text in console.write(stream, bytes) {
             if stream == REPORTS {
                 machine.lock().outputs.push(Output::Report(text));
-            } else if is_of_client && text.trim_start().starts_with('{') {
+            } else if is_of_client && (is_of_command || text.trim_start().starts_with('{')) {
                 machine.lock().outputs.push(Output::Answer(text));
             } else {
-                let note = Note::Record(Value::of(Line { node: id.index(), text }));
+                let actor = Uncompared(crate::logs::actor());
+                let note = Note::Record(Value::of(Line { node: id.index(), text, actor }));
                 system.seen().recorded.insert(std::any::type_name::<Line>());
                 machine.lock().outputs.push(Output::Note(note));
             }
@@ -104,7 +100,7 @@ impl Thread {
         self.halt(Cause::Unsupported, sentence);
     }
 
-    /// Ends the process at once, so that no further thread runs.
+    /// Ends the whole tree at once, so that no further thread runs.
     pub(super) fn halt(&self, cause: Cause, sentence: &str) {
         for stream in 0..2 {
             self.print(stream, b"\n");
@@ -116,6 +112,28 @@ impl Thread {
         };
         self.machine().end(cause, format!("{sentence}{quote}"));
         self.tree.scheduler.is_halted.store(true, Relaxed);
+    }
+
+    /// Handles the end of the first process.
+    fn end_node(&self, ending: Ending) {
+        let is_of_panic = |status| lock(&self.program().console).is_of_panic(status);
+        let is_stopping = self.program().is_stopping.load(Relaxed);
+        let (cause, verb) = match ending {
+            Ending::Exit(0) => (Cause::Success, ""),
+            Ending::Exit(status) if is_of_panic(status) => (Cause::Panic, "panicked and "),
+            Ending::Exit(_) => (Cause::Error, ""),
+            Ending::Signal(SIGTERM) if is_stopping => (Cause::Error, ""),
+            Ending::Signal(_) => (Cause::Panic, ""),
+        };
+
+        let others = match self.tree.running().iter().find(|it| it.id != self.process.id) {
+            Some(other) => format!(
+                ", which kills process {} and any other; a server must stay in the foreground, and a script must `exec` it",
+                other.name()
+            ),
+            None => String::new(),
+        };
+        self.halt(cause, &format!("{verb}{}{others}", in_words(ending)));
     }
 }
 
@@ -142,25 +160,17 @@ impl Programs for Thread {
 
     fn terminate(&self, ending: Ending) {
         self.stop_if_given_up();
-        let is_of_panic = |status| lock(&self.program().console).is_of_panic(status);
-        match ending {
-            Ending::Exit(0) => self.halt(Cause::Success, "exited with status 0"),
-            Ending::Exit(status) if is_of_panic(status) => {
-                self.halt(Cause::Panic, &format!("panicked and exited with status {status}"));
-            }
-            Ending::Exit(status) => {
-                self.halt(Cause::Error, &format!("exited with status {status}"));
-            }
-            Ending::Signal(signal) => {
-                self.halt(Cause::Panic, &format!("died of {}", signal_name(signal)));
-            }
+        if self.process.id == self.tree.first.id {
+            self.end_node(ending);
+        } else {
+            self.end_child(ending);
         }
     }
 
     fn duplicate_as(&self, fd: Fd, new: Fd) -> Result {
         self.description(fd)?;
         if fd != new {
-            lock(&self.tree.descriptors).remove(new);
+            self.discard(new);
             self.duplicate(fd, new).map_err(|_| Errno(EBADF))?;
         }
         Ok(())
@@ -171,16 +181,16 @@ impl Programs for Thread {
         if self.entry(&key)? != Entry::Directory {
             return Err(Errno(ENOTDIR));
         }
-        *lock(&self.program().directory) = key;
+        self.process.inherited().directory = key;
         Ok(())
     }
 
     fn identity(&self) -> [[u32; 3]; 2] {
-        *lock(&self.program().identity)
+        self.process.inherited().identity
     }
 
     fn set_identity(&self, identity: [[u32; 3]; 2]) {
-        *lock(&self.program().identity) = identity;
+        self.process.inherited().identity = identity;
     }
 
     fn memory(&self) -> u64 {
@@ -216,11 +226,22 @@ impl Programs for Thread {
     }
 }
 
+pub(super) fn in_words(ending: Ending) -> String {
+    match ending {
+        Ending::Exit(status) => format!("exited with status {status}"),
+        Ending::Signal(signal) => format!("died of {}", signal_name(signal)),
+    }
+}
+
 fn signal_name(signal: i32) -> String {
     let name = match signal {
         SIGABRT => "SIGABRT",
         SIGBUS => "SIGBUS",
         SIGFPE => "SIGFPE",
+        SIGHUP => "SIGHUP",
+        SIGINT => "SIGINT",
+        SIGQUIT => "SIGQUIT",
+        SIGALRM => "SIGALRM",
         SIGILL => "SIGILL",
         SIGKILL => "SIGKILL",
         SIGPIPE => "SIGPIPE, since it wrote to a closed connection or pipe",

@@ -83,10 +83,6 @@ impl Scheduler {
         lock(&self.slots).iter().find(|slot| slot.real_id.load(Relaxed) == real_id).cloned()
     }
 
-    pub(super) fn count(&self) -> usize {
-        lock(&self.slots).len()
-    }
-
     pub(super) fn has_threads(&self) -> bool {
         !lock(&self.slots).is_empty()
     }

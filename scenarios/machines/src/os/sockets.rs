@@ -8,7 +8,7 @@ use synod_tracer::Error::{Errno, Refused};
 use synod_tracer::libc::*;
 use synod_tracer::{Fd, Result, Sockets, Threads as _};
 
-use super::descriptors::{Description, Kind};
+use super::descriptors::{COMMON_FLAGS, Description, Kind};
 use super::socket::{Role, Socket};
 use super::threads::Thread;
 use crate::stream::Stream;
@@ -67,7 +67,7 @@ impl Thread {
     }
 
     fn netlink(&self, kind: i32) -> Result<Fd> {
-        self.add(Kind::Netlink(Mutex::default()), O_RDWR | kind & SOCK_NONBLOCK)
+        self.add(Kind::Netlink(Mutex::default()), O_RDWR | kind & COMMON_FLAGS)
     }
 
     /// Under `SO_LINGER` this waits, even if the socket does not block.
@@ -102,7 +102,7 @@ impl Sockets for Thread {
             Ipv6Addr::UNSPECIFIED.into()
         };
         let socket = Socket::new(self.machine(), role, (any, 0).into());
-        self.add(Kind::Socket(Mutex::new(socket)), O_RDWR | kind & SOCK_NONBLOCK)
+        self.add(Kind::Socket(Mutex::new(socket)), O_RDWR | kind & COMMON_FLAGS)
     }
 
     fn bind(&self, fd: Fd, address: SocketAddr) -> Result {
@@ -124,14 +124,14 @@ impl Sockets for Thread {
             let accepted = self.poll_socket(&description, 0, SO_RCVTIMEO, |cx| {
                 lock(&end.naming).poll_accept(cx)
             })?;
-            return Ok((self.add(Kind::Pipe(accepted), O_RDWR | flags & SOCK_NONBLOCK)?, None));
+            return Ok((self.add(Kind::Pipe(accepted), O_RDWR | flags & COMMON_FLAGS)?, None));
         }
 
         let accepted = self.poll_socket(&description, 0, SO_RCVTIMEO, |cx| {
             description.socket()?.poll_accept(cx)
         })?;
         let peer = accepted.peer;
-        Ok((self.add(Kind::Socket(Mutex::new(accepted)), O_RDWR | flags & SOCK_NONBLOCK)?, peer))
+        Ok((self.add(Kind::Socket(Mutex::new(accepted)), O_RDWR | flags & COMMON_FLAGS)?, peer))
     }
 
     fn connect(&self, fd: Fd, address: SocketAddr) -> Result {
@@ -147,6 +147,7 @@ impl Sockets for Thread {
 
     /// It takes all bytes, unless it must not wait, or a timeout or an error comes first.
     fn send(&self, fd: Fd, bytes: &[u8], flags: i32, to: Option<SocketAddr>) -> Result<usize> {
+        let mut enclosed = std::mem::take(&mut *lock(&self.enclosed));
         let (description, mut count) = (self.description(fd)?, 0);
         if let Kind::Netlink(socket) = &description.kind {
             lock(socket).send(bytes, &self.interfaces(), self.process_id())?;
@@ -155,7 +156,7 @@ impl Sockets for Thread {
         let result = self.poll_socket(&description, flags, SO_SNDTIMEO, |cx| {
             loop {
                 count += std::task::ready!(match &description.kind {
-                    Kind::Pipe(end) => end.poll_write(&bytes[count..], cx),
+                    Kind::Pipe(end) => end.poll_write(&bytes[count..], &mut enclosed, cx),
                     // The error is left for the next call.
                     _ if count > 0 && description.watch(cx) & EPOLLERR != 0 =>
                         return Poll::Ready(Ok(())),
@@ -200,12 +201,28 @@ impl Sockets for Thread {
             return self.receive_all(fd, most, flags & !MSG_WAITALL);
         }
         self.poll_socket(&description, flags, SO_RCVTIMEO, |cx| match &description.kind {
-            Kind::Pipe(end) => end.poll_read(most, peeks, cx).map_ok(|bytes| (bytes, None)),
+            Kind::Pipe(end) => end.poll_read(most, peeks, cx).map_ok(|(bytes, enclosed)| {
+                *lock(&self.enclosed) = enclosed;
+                (bytes, None)
+            }),
             _ => description
                 .socket()?
                 .poll_receive(most, peeks, cx)
                 .map_ok(|(bytes, from)| (bytes, Some(from))),
         })
+    }
+
+    fn enclose(&self, enclosed: &[Fd]) -> Result {
+        let descriptions = enclosed.iter().map(|fd| self.description(*fd));
+        *lock(&self.enclosed) = descriptions.collect::<Result<_>>()?;
+        Ok(())
+    }
+
+    fn take_enclosed(&self, most: usize, flags: i32) -> Result<(Vec<Fd>, bool)> {
+        let all = std::mem::take(&mut *lock(&self.enclosed));
+        let is_cut = all.len() > most;
+        let opened = all.into_iter().take(most).map(|it| self.add_description(it, flags));
+        Ok((opened.collect::<Result<_>>()?, is_cut))
     }
 
     fn shut_down(&self, fd: Fd, how: i32) -> Result {
@@ -248,8 +265,8 @@ impl Sockets for Thread {
                 Ok(i32::from(lock(&end.naming).listens()).to_ne_bytes().to_vec())
             }
             ([SOL_SOCKET, SO_PEERCRED], _) if self.is_of_program() => {
-                let [[_, user, _], [_, group, _]] = *lock(&self.program().identity);
-                Ok([self.process_id(), user, group].map(u32::to_ne_bytes).concat())
+                let peer = lock(&end.naming).credentials[1].unwrap_or_else(|| self.credentials());
+                Ok(peer.map(u32::to_ne_bytes).concat())
             }
             ([SOL_TCP | SOL_IP | SOL_IPV6, _], _) => Err(Errno(EOPNOTSUPP)),
             _ => lock(&end.options).get(key),

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use sim_core::digest::Digest;
-use synod_tracer::{Clock, MOST_DESCRIPTORS, Mapping, Programs as _, Threads as _};
+use synod_tracer::{Clock, MOST_DESCRIPTORS, Mapping, Programs as _, Relatives, Threads as _};
 
 use super::descriptors::Kind;
 use super::threads::Thread;
@@ -93,9 +93,9 @@ static FILES: LazyLock<BTreeMap<String, Make>> = LazyLock::new(|| {
         ("stat", Thread::statistics_text),
         ("uptime", |it| format!("{0}.00 {0}.00\n", it.reading(Clock::Monotonic).as_secs())),
         ("version", |_| format!("Linux version {} (synod) #1 SMP\n", RELEASE.trim_end())),
-        ("self/cmdline", |it| it.real_text("cmdline")),
-        ("self/comm", |it| it.real_text("comm")),
-        ("self/environ", |it| it.real_text("environ")),
+        ("self/cmdline", |it| it.process.real_text("cmdline")),
+        ("self/comm", |it| it.process.real_text("comm")),
+        ("self/environ", |it| it.process.real_text("environ")),
         ("self/limits", |_| limits_text()),
         ("self/maps", Thread::mappings_text),
         ("self/stat", Thread::process_text),
@@ -188,27 +188,33 @@ pub(super) fn is_described(key: &Path) -> bool {
 }
 
 impl Thread {
-    /// A path in which the number of the process has become `self`.
-    fn with_self(&self, key: &Path) -> Option<String> {
-        let own = key.strip_prefix(format!("/proc/{}", self.process_id()));
-        let path = own
-            .map_or_else(|_| key.to_owned(), |rest| Path::new(SELF).iter().chain(rest).collect());
-        path.into_os_string().into_string().ok()
+    /// The view of the process that a path is about, and that path with `self` in place of its number.
+    fn subject(&self, key: &Path) -> Option<(Option<Self>, String)> {
+        let path = key.to_str()?;
+        let number = path.strip_prefix("/proc/").and_then(|rest| rest.split('/').next());
+        let Some((text, id)) = number.and_then(|text| Some((text, text.parse().ok()?))) else {
+            return Some((None, path.to_owned()));
+        };
+
+        let process = self.tree.find(id)?;
+        let other = (id != self.process.id).then(|| Self::within(&self.tree, &process));
+        Some((other, path.replacen(text, "self", 1)))
     }
 
     pub(super) fn is_system_file(&self, key: &Path) -> bool {
-        self.with_self(key).is_some_and(|path| FILES.contains_key(&path))
+        self.subject(key).is_some_and(|(_, path)| FILES.contains_key(&path))
     }
 
     pub(super) fn system_file(&self, key: &Path) -> Option<String> {
-        Some(FILES.get(&self.with_self(key)?)?(self))
+        let (other, path) = self.subject(key)?;
+        Some(FILES.get(&path)?(other.as_ref().unwrap_or(self)))
     }
 
     /// The names in a directory; none if there is no such directory.
     pub(super) fn system_names(&self, key: &Path) -> BTreeSet<OsString> {
-        let Some(path) = self.with_self(key) else { return BTreeSet::new() };
+        let Some((other, path)) = self.subject(key) else { return BTreeSet::new() };
         if path == DESCRIPTORS {
-            return lock(&self.tree.descriptors)
+            return lock(&other.as_ref().unwrap_or(self).process.descriptors)
                 .numbers()
                 .map(|fd| fd.to_string().into())
                 .collect();
@@ -220,7 +226,9 @@ impl Thread {
             below.filter_map(|rest| rest.split('/').next()).map(OsString::from),
         );
         match path.as_str() {
-            "/proc" => _ = names.insert(self.process_id().to_string().into()),
+            "/proc" => {
+                names.extend(lock(&self.tree.processes).keys().map(|id| id.to_string().into()))
+            }
             SELF => names.extend(["cwd", "exe", "fd"].map(OsString::from)),
             _ => {}
         }
@@ -232,13 +240,14 @@ impl Thread {
         if key == SELF {
             return Some(self.process_id().to_string().into());
         }
-        let path = self.with_self(key)?;
+        let (other, path) = self.subject(key)?;
+        let subject = other.as_ref().unwrap_or(self);
         match path.strip_prefix(SELF)? {
-            "/exe" => Some(self.program().executable.clone()),
-            "/cwd" => Some(self.absolute(&lock(&self.program().directory))),
+            "/exe" => Some(subject.process.inherited().executable.clone()),
+            "/cwd" => Some(self.absolute(&subject.process.inherited().directory)),
             rest => {
                 let fd = rest.strip_prefix("/fd/")?.parse().ok()?;
-                Some(match &self.description(fd).ok()?.kind {
+                Some(match &subject.description(fd).ok()?.kind {
                     // A listing of the descriptors has locked its own.
                     Kind::File(file) => {
                         file.try_lock().map_or(DESCRIPTORS.into(), |it| self.absolute(it.path()))
@@ -249,12 +258,6 @@ impl Thread {
                 })
             }
         }
-    }
-
-    /// What Linux tells of the real process, where that repeats.
-    fn real_text(&self, name: &str) -> String {
-        let bytes = std::fs::read(format!("/proc/{}/{name}", self.program().real_id));
-        String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned()
     }
 
     fn mappings_text(&self) -> String {
@@ -299,15 +302,26 @@ impl Thread {
         )
     }
 
+    fn state_text(&self) -> &'static str {
+        if self.process.has_ended() { "Z (zombie)" } else { "R (running)" }
+    }
+
+    fn thread_count(&self) -> usize {
+        self.process.real().map_or(1, |real| real.threads())
+    }
+
     /// The 52 fields of proc_pid_stat(5).
     fn process_text(&self) -> String {
-        let (id, name) = (self.process_id(), self.real_text("comm"));
-        let started = self.reading(Clock::Monotonic) - self.tree.scheduler.now();
+        let (id, name) = (self.process_id(), self.process.real_text("comm"));
+        let started = self.reading(Clock::Monotonic) - self.tree.scheduler.now()
+            + self.process.life().started;
+        let Relatives { parent, group, session } = self.process.relatives();
         format!(
-            "{id} ({}) R 1 {id} {id} 0 -1{} 20 0 {} 0 {} {} {}{}\n",
+            "{id} ({}) {} {parent} {group} {session} 0 -1{} 20 0 {} 0 {} {} {}{}\n",
             name.trim_end(),
+            &self.state_text()[..1],
             " 0".repeat(9),
-            self.tree.scheduler.count(),
+            self.thread_count(),
             started.as_millis() / 10,
             RESIDENT << 10,
             RESIDENT / 4,
@@ -317,13 +331,15 @@ impl Thread {
 
     fn status_text(&self) -> String {
         let (id, name, threads) =
-            (self.process_id(), self.real_text("comm"), self.tree.scheduler.count());
+            (self.process_id(), self.process.real_text("comm"), self.thread_count());
+        let (name, state, parent) =
+            (name.trim_end(), self.state_text(), self.process.relatives().parent);
         let [user, group] =
             self.identity().map(|[real, own, saved]| format!("{real}\t{own}\t{saved}\t{own}"));
         let sizes = ["VmPeak", "VmSize", "VmHWM", "VmRSS"]
             .map(|name| format!("{name}:\t{RESIDENT:8} kB\n"));
         format!(
-            "Name:\t{name}State:\tR (running)\nTgid:\t{id}\nPid:\t{id}\nPPid:\t1\nTracerPid:\t0\nUid:\t{user}\nGid:\t{group}\n{}\
+            "Name:\t{name}\nState:\t{state}\nTgid:\t{id}\nPid:\t{id}\nPPid:\t{parent}\nTracerPid:\t0\nUid:\t{user}\nGid:\t{group}\n{}\
              VmSwap:\t       0 kB\nThreads:\t{threads}\nCpus_allowed:\t3\nCpus_allowed_list:\t0-1\nMems_allowed:\t1\n\
              Mems_allowed_list:\t0\nvoluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n",
             sizes.concat()

@@ -131,6 +131,6 @@ impl Drop for Threaded {
         // An abandoned thread keeps the process for good, so that must keep little. The machine has wakers, the last of
         // which closes the descriptors of the runtime.
         enter(&self.kernel, || self.tree.machine.clear());
-        crate::lock(&self.tree.descriptors).close_all(has_exited);
+        crate::lock(&self.tree.first.descriptors).close_all(has_exited);
     }
 }

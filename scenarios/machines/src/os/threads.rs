@@ -14,6 +14,8 @@ use synod_tracer::libc::{EINTR, EINVAL, EIO, ETIMEDOUT, pthread_t};
 use synod_tracer::{Clock, Ending, Futex, Os, Result, Threads, Turn, abandon_thread};
 
 use super::call_time::Unpaid;
+use super::descriptors::Description;
+use super::process::Process;
 use super::scheduler::Slot;
 use super::tree::{Phase, Tree};
 use crate::lock;
@@ -22,9 +24,6 @@ use crate::supervisor::Cause;
 
 /// The monotonic clock at a boot. Code may subtract from an `Instant`.
 const UPTIME: Duration = Duration::from_hours(24);
-
-/// No real process has a higher number (`PID_MAX_LIMIT`).
-const REAL_PROCESS_IDS: u32 = 1 << 22;
 
 /// After a crash, a thread's calls fail once it has made so many. It is abandoned if it ignores so many failures.
 const CALLS_AFTER_CRASH: u32 = 1_000;
@@ -46,7 +45,10 @@ const DELAY_POWERS: u64 = 12;
 
 pub(super) struct Thread {
     pub(super) tree: Arc<Tree>,
+    pub(super) process: Arc<Process>,
+    /// Its place among the threads of its tree, and the number that it sees. `execve` changes the latter.
     number: u64,
+    pub(super) id: AtomicU32,
     slot: Arc<Slot>,
     pub(super) waker: Waker,
     /// A generator for each size of request. A static that seeds itself in the first run then shifts few other draws.
@@ -56,6 +58,10 @@ pub(super) struct Thread {
     has_returned: AtomicBool,
     /// Whether a signal waits for it. Only a program has signals.
     pub(super) is_interrupted: AtomicBool,
+    /// Whether its process is ending, while its tree goes on.
+    pub(super) is_retired: AtomicBool,
+    /// The descriptors that it is about to send, or has just received.
+    pub(super) enclosed: Mutex<Vec<Arc<Description>>>,
     pub(super) unpaid: Unpaid,
     clock_reads_after_crash: AtomicU32,
     calls_after_crash: AtomicU32,
@@ -64,20 +70,29 @@ pub(super) struct Thread {
 
 impl Thread {
     pub(super) fn of_kernel(tree: &Arc<Tree>) -> Self {
-        Self::new(tree, KERNEL)
+        Self::within(tree, &tree.first)
     }
 
-    fn new(tree: &Arc<Tree>, number: u64) -> Self {
+    /// The kernel's view of one process.
+    pub(super) fn within(tree: &Arc<Tree>, process: &Arc<Process>) -> Self {
+        Self::new(tree, process, KERNEL)
+    }
+
+    fn new(tree: &Arc<Tree>, process: &Arc<Process>, number: u64) -> Self {
         let slot = tree.scheduler.new_slot();
         Self {
             tree: Arc::clone(tree),
+            process: Arc::clone(process),
             number,
+            id: AtomicU32::new(tree.first.id + number as u32 - MAIN as u32),
             waker: Waker::from(Arc::clone(&slot)),
             slot,
             entropy: Mutex::default(),
             delays: Mutex::new(draw(Digest::of(&(tree.seed, number, "delays")))),
             has_returned: AtomicBool::new(false),
             is_interrupted: AtomicBool::new(false),
+            is_retired: AtomicBool::new(false),
+            enclosed: Mutex::default(),
             unpaid: Unpaid::default(),
             clock_reads_after_crash: AtomicU32::new(0),
             calls_after_crash: AtomicU32::new(0),
@@ -94,7 +109,12 @@ impl Thread {
     }
 
     pub(super) fn has_crashed(&self) -> bool {
-        self.tree.phase() > Phase::Running
+        self.tree.phase() > Phase::Running || self.is_retired.load(Relaxed)
+    }
+
+    /// The number that the next thread of its tree gets.
+    pub(super) fn next_id(&self) -> u32 {
+        self.tree.first.id + self.tree.started.load(Relaxed) as u32
     }
 
     pub(super) fn reading(&self, clock: Clock) -> Duration {
@@ -193,6 +213,14 @@ impl Thread {
         }
     }
 
+    /// The same before a call on a file. A server that forks for each client reads hundreds before its first answer, and
+    /// races at its sockets anyway.
+    pub(super) fn delay_at_file(&self) {
+        if self.thread_id() != self.process.id {
+            self.delay();
+        }
+    }
+
     /// Lets time pass, unless the process has ended.
     pub(super) fn pause(&self, time: Duration) {
         _ = self.block(Some(time), |_| {
@@ -257,11 +285,11 @@ impl Threads for Thread {
     }
 
     fn process_id(&self) -> u32 {
-        REAL_PROCESS_IDS + self.tree.seed as u32 % REAL_PROCESS_IDS
+        self.process.id
     }
 
     fn thread_id(&self) -> u32 {
-        self.process_id() + self.number as u32 - MAIN as u32
+        self.id.load(Relaxed)
     }
 
     fn whereabouts(&self) -> String {
@@ -311,7 +339,8 @@ impl Threads for Thread {
         &self,
         create: &mut dyn FnMut(Arc<dyn Os>) -> Result<(pthread_t, Arc<Turn>)>,
     ) -> Result {
-        let thread = Self::new(&self.tree, self.tree.started.fetch_add(1, Relaxed) + 1);
+        let thread =
+            Self::new(&self.tree, &self.process, self.tree.started.fetch_add(1, Relaxed) + 1);
         let slot = Arc::clone(&thread.slot);
         let (id, turn) = create(Arc::new(thread))?;
         slot.real_id.store(id, Relaxed);
@@ -324,6 +353,10 @@ impl Threads for Thread {
     fn run(&self, code: &mut dyn FnMut()) {
         self.delay();
         self.machine().adopt_thread();
+        if self.process.id != self.tree.first.id {
+            let process = Arc::clone(&self.process);
+            crate::logs::set_actor(move || process.name());
+        }
         #[cfg(feature = "closures")]
         let _subscribed = crate::logs::subscribe();
         code();

@@ -1,26 +1,28 @@
-//! The runtime of a node that executes a program: a new real process for each start.
+//! The runtime of a node that executes a program: new real processes for each start.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Waker};
 use std::time::Duration;
 use std::{env, io};
 
-use synod_tracer::libc::{AT_FDCWD, O_RDONLY, O_WRONLY};
-use synod_tracer::{At, Result, Traced};
+use synod_tracer::libc::{AT_FDCWD, O_RDONLY, O_WRONLY, SIGKILL, SIGTERM};
+use synod_tracer::{At, Result, Signal, Traced};
 
 use super::console::Console;
 use super::descriptors::Kind;
 use super::pipes::End;
+use super::process::INIT;
 use super::program::Own;
 use super::threads::Thread;
 use super::tree::Tree;
 use crate::lock;
 use crate::machine::Machine;
 use crate::program::{HOME, Program};
-use crate::runtime::{Input, Runtime, Tracer};
+use crate::runtime::{Input, Runtime, Tracer, Victim};
 use crate::supervisor::Cause;
 
 pub(crate) const TRACER: Tracer = Tracer { check, boot, kill_all: Traced::kill_all };
@@ -63,9 +65,7 @@ fn launch(program: &Program) -> io::Result<(Traced, PathBuf)> {
 
     let mut command = Command::new(path);
     command.args(&program.arguments).env_clear().envs(&program.environment);
-    let traced = Traced::launch(command)?;
-    let executable = traced.executable()?;
-    Ok((traced, executable))
+    Traced::launch(command)
 }
 
 fn check(program: &Program) -> io::Result<()> {
@@ -73,27 +73,28 @@ fn check(program: &Program) -> io::Result<()> {
 }
 
 fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
-    let (traced, executable) = launch(program)?;
+    let (mut traced, executable) = launch(program)?;
     let system = machine.system();
     let key = executable.strip_prefix(&system.directory).unwrap_or(&executable);
     system.seen().real_files.note_file(key, &executable.metadata()?, true);
 
     let (user, program) = super::users::with_user(program);
     let own = Own {
-        executable,
-        real_id: traced.id(),
         user,
-        identity: user.map(|id| [id; 3]).into(),
+        most_processes: program.processes,
         memory: program.memory,
         console: Console::new(system.cluster.is_some()).into(),
         ..Own::default()
     };
     let tree = Tree::new(machine.clone(), machine.life(), Some(own));
+    tree.first.inherited().executable = executable;
+    tree.first.inherited().identity = user.map(|id| [id; 3]);
 
     let kernel = Thread::of_kernel(&tree);
     let [reader, input] = End::pair(None);
-    let is_client = !system.is_node(machine.lock().id);
-    let stdin = if is_client { Kind::Pipe(reader) } else { Kind::Null };
+    let reads_lines = !system.is_node(machine.lock().id)
+        && !system.cluster.as_ref().is_some_and(|cluster| cluster.has_commands());
+    let stdin = if reads_lines { Kind::Pipe(reader) } else { Kind::Null };
     let started = prepare(&kernel, &program, stdin).and_then(|()| traced.start(&kernel));
     let executed = Executed { tree, input, _traced: traced };
     match started {
@@ -137,7 +138,11 @@ impl Runtime for Executed {
             Input::Event(event) => event(),
             // A client that has closed its input gives no answer, and fails for that.
             Input::Line(line) => {
-                _ = self.input.poll_write(line.as_bytes(), &Context::from_waker(Waker::noop()));
+                _ = self.input.poll_write(
+                    line.as_bytes(),
+                    &mut Vec::new(),
+                    &Context::from_waker(Waker::noop()),
+                );
             }
             Input::Halt(sentence) => {
                 Thread::of_kernel(&self.tree).halt(Cause::Unsupported, sentence);
@@ -152,13 +157,33 @@ impl Runtime for Executed {
         }
         self.tree.run()
     }
+
+    fn ask_to_stop(&self) -> bool {
+        self.tree.program.as_ref().expect("it is a program").is_stopping.store(true, Relaxed);
+        self.tree.first.send(Signal { number: SIGTERM, sender: INIT, ..Signal::default() });
+        true
+    }
+
+    fn kill_one(&self, is_meant: &dyn Fn(&str) -> bool, choice: u64) -> Option<Victim> {
+        let mut all = self.tree.running();
+        all.retain(|process| is_meant(&process.title()));
+        let victim = &all[choice.checked_rem(all.len() as u64)? as usize];
+        if victim.id == self.tree.first.id {
+            return Some(Victim::First);
+        }
+
+        victim.send(Signal { number: SIGKILL, sender: INIT, ..Signal::default() });
+        Some(Victim::Other)
+    }
 }
 
 /// The simulated threads return first, and never resume the real ones. Dropping the fields then kills those.
 impl Drop for Executed {
     fn drop(&mut self) {
         self.tree.crash();
-        lock(&self.tree.descriptors).close_all(true);
+        for process in std::mem::take(&mut *lock(&self.tree.processes)).values() {
+            lock(&process.descriptors).close_all(true);
+        }
         self.tree.machine.clear();
     }
 }

@@ -1,16 +1,18 @@
-//! The process of a node, and its end.
+//! One start of a node with all its processes and threads, and its end.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU8, AtomicU64};
 use std::sync::{Arc, Mutex, Weak};
+use std::task::Waker;
 use std::time::Duration;
 
 use sim_core::digest::Digest;
 
 use super::call_time::LONGEST_PAUSE;
 use super::counter::Timers;
-use super::descriptors::Table;
+use super::descriptors::{Description, Table};
+use super::process::Process;
 use super::program::Own;
 use super::scheduler::Scheduler;
 use crate::lock;
@@ -22,7 +24,10 @@ pub(super) const OUTSIDE_LOCK_TIME: Duration = Duration::from_secs(1);
 /// How many of its deadlines a crashed process gets in each phase.
 const DEADLINES_AFTER_CRASH: usize = 8;
 
-/// All processes that run. Simulations take turns, so these are of one run.
+/// No real process has a higher number (`PID_MAX_LIMIT`).
+const REAL_PROCESS_IDS: u32 = 1 << 22;
+
+/// All trees that run. Simulations take turns, so these are of one run.
 static ALL: Mutex<Vec<Weak<Tree>>> = Mutex::new(Vec::new());
 
 /// A thread cannot be killed without leaking all that it owns. So after a crash the threads are made to end, by ever
@@ -47,7 +52,11 @@ pub(super) struct Tree {
     pub(super) program: Option<Own>,
     pub(super) uptime_at_start: Duration,
     pub(super) scheduler: Scheduler,
-    pub(super) descriptors: Mutex<Table>,
+    /// The node ends with this process.
+    pub(super) first: Arc<Process>,
+    /// All by their numbers, with the zombies, and the threads that wait for one to change.
+    pub(super) processes: Mutex<BTreeMap<u32, Arc<Process>>>,
+    pub(super) waiting: Mutex<Vec<Waker>>,
     /// Nanoseconds since 1970. An allocator may read the clock, so that must take no lock.
     pub(super) wall_clock: AtomicU64,
     pub(super) timers: Mutex<Timers>,
@@ -65,8 +74,8 @@ pub(super) struct Tree {
 
 impl Tree {
     pub(super) fn new(machine: Machine, seed: u64, program: Option<Own>) -> Arc<Self> {
-        let descriptors =
-            Mutex::new(if program.is_some() { Table::default() } else { Table::new(seed) });
+        let descriptors = if program.is_some() { Table::default() } else { Table::new(seed) };
+        let first = Process::first(REAL_PROCESS_IDS + seed as u32 % REAL_PROCESS_IDS, descriptors);
         let uptime_at_start = machine.lock().uptime_at_start;
         let tree = Arc::new(Self {
             machine,
@@ -74,7 +83,9 @@ impl Tree {
             program,
             uptime_at_start,
             scheduler: Scheduler::new(Digest::of(&(seed, "threads"))),
-            descriptors,
+            processes: Mutex::new([(first.id, Arc::clone(&first))].into()),
+            first,
+            waiting: Mutex::default(),
             wall_clock: AtomicU64::new(0),
             timers: Mutex::default(),
             spent: AtomicU64::new(0),
@@ -92,6 +103,24 @@ impl Tree {
         lock(&ALL).iter().filter_map(Weak::upgrade).collect()
     }
 
+    /// Those that have not ended, with the oldest first.
+    pub(super) fn running(&self) -> Vec<Arc<Process>> {
+        lock(&self.processes).values().filter(|process| !process.has_ended()).cloned().collect()
+    }
+
+    /// What any of its processes has open, as often as it has.
+    pub(super) fn descriptions(&self) -> Vec<Arc<Description>> {
+        let mut all = Vec::new();
+        for process in lock(&self.processes).values() {
+            all.extend(lock(&process.descriptors).descriptions().cloned());
+        }
+        all
+    }
+
+    pub(super) fn find(&self, id: u32) -> Option<Arc<Process>> {
+        lock(&self.processes).get(&id).cloned()
+    }
+
     pub(super) fn phase(&self) -> Phase {
         PHASES[usize::from(self.phase.load(Relaxed))]
     }
@@ -99,6 +128,9 @@ impl Tree {
     pub(super) fn advance(&self, passed: Duration) {
         self.scheduler.advance(passed);
         lock(&self.timers).advance(self.scheduler.now());
+        if self.program.is_some() {
+            lock(&self.processes).values().for_each(|process| process.ring_alarms());
+        }
         self.wall_clock.store(self.machine.lock().wall_clock.as_nanos(), Relaxed);
     }
 
@@ -109,7 +141,8 @@ impl Tree {
             return None;
         }
 
-        let is_deadlocked = self.scheduler.is_deadlocked();
+        let is_deadlocked = self.scheduler.is_deadlocked()
+            && !self.running().iter().any(|process| lock(&process.alarms).is_any_set());
         if is_deadlocked && self.program.is_some() {
             self.machine.fail(
                 "is deadlocked: each of its threads waits for another, without a timeout"

@@ -9,7 +9,6 @@ use synod_tracer::{At, Result};
 use super::paths::Entry;
 use super::threads::Thread;
 use crate::disk::is_within;
-use crate::lock;
 
 /// The most bytes of one name (`NAME_MAX`).
 const LONGEST_NAME: usize = 255;
@@ -36,8 +35,8 @@ impl Thread {
         let mut whole = self.machine().system().directory.clone();
         if directory != AT_FDCWD && path.is_relative() {
             whole.push(self.path_of(directory)?);
-        } else if let Some(program) = &self.tree.program {
-            whole.push(&*lock(&program.directory));
+        } else if self.is_of_program() {
+            whole.push(&self.process.inherited().directory);
         }
 
         let must_be_directory = path.as_os_str().as_encoded_bytes().ends_with(b"/");

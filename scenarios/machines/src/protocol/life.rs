@@ -1,13 +1,14 @@
-//! How the process of a machine starts and ends, and the faults that the machine outlives.
+//! How the process of a machine starts and ends.
 
 use std::sync::Arc;
 
-use sim_core::machine::MachineFault;
 use sim_core::protocol::Context;
 use sim_core::rng::Random as _;
 use sim_core::time::Duration;
 
 use super::{Hosted, RUNTIMES, Timer, real, with_causes};
+use crate::Program;
+use crate::cluster::driver::Driver;
 use crate::duties::Duty;
 use crate::machine::Machine;
 use crate::problem::Note;
@@ -17,6 +18,14 @@ use crate::system::{Node, System};
 
 impl Hosted {
     pub(super) fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
+        // A client that is a command starts with each operation.
+        if !self.driver.as_ref().is_some_and(Driver::has_commands) {
+            self.start(System::current().program_of(ctx.me()), ctx);
+        }
+    }
+
+    /// Without a program, it runs a closure.
+    pub(super) fn start(&mut self, program: Option<&Program>, ctx: &mut Context<'_, Self>) {
         let (system, machine, id) = (System::current(), self.machine.clone(), ctx.me());
         machine.lock().inboxes.clear();
         machine.lock().uptime_at_start = real(ctx.elapsed().since(self.booted));
@@ -28,7 +37,7 @@ impl Hosted {
             ctx.set_timer(Timer::Steady, system.timescale());
         }
 
-        let runtime = match system.program_of(id) {
+        let runtime = match program {
             Some(program) => match runtime::execute(&machine, program) {
                 Ok(runtime) => runtime,
                 Err(reason) => return self.supervise(Cause::Unsupported, &reason, ctx),
@@ -57,22 +66,39 @@ impl Hosted {
                 };
                 self.step(ctx, Input::Job(Box::new(start)));
             }
-            _ if system.program_of(id).is_some() => self.step(ctx, Input::Event(&mut || {})),
+            _ if program.is_some() => self.step(ctx, Input::Event(&mut || {})),
             // A closure of a client begins with its first operation.
             _ => {}
         }
     }
 
-    fn end_process(&mut self, ctx: &mut Context<'_, Self>) {
+    pub(super) fn has_process(ctx: &Context<'_, Self>) -> bool {
+        RUNTIMES.with_borrow(|all| all.contains_key(&ctx.me()))
+    }
+
+    pub(super) fn end_process(&mut self, ctx: &mut Context<'_, Self>) {
         let successor = self.machine.successor(ctx.random().next_u64());
         drop_runtime(&std::mem::replace(&mut self.machine, successor));
         ctx.cancel_timer(Timer::Restart);
         ctx.cancel_timer(Timer::Steady);
+        if std::mem::take(&mut self.is_stopping) {
+            ctx.cancel_timer(Timer::Grace);
+        }
         self.step(ctx, Input::Event(&mut || {}));
     }
 
     /// Handles a process that has ended itself.
     pub(super) fn supervise(&mut self, cause: Cause, text: &str, ctx: &mut Context<'_, Self>) {
+        if cause != Cause::Unsupported && self.driver.as_ref().is_some_and(Driver::has_commands) {
+            return self.end_command((cause != Cause::Success).then_some(text), ctx);
+        }
+        let first_line = text.lines().next().unwrap_or_default();
+        if self.is_stopping && matches!(cause, Cause::Success | Cause::Error) {
+            ctx.log(format!("ends: it {first_line}"));
+            self.end_process(ctx);
+            return self.restart(ctx);
+        }
+
         let system = System::current();
         let waited = self.machine.lock().tcp.time_without_answer();
         self.machine.give_up_after(waited);
@@ -93,7 +119,6 @@ impl Hosted {
             return ctx.indicate(Note::Failure(sentence));
         }
 
-        let first_line = text.lines().next().unwrap_or_default();
         ctx.log(format!("ends: it {first_line}"));
         self.end_process(ctx);
         if cause == Cause::Success {
@@ -106,8 +131,13 @@ impl Hosted {
         system.run().counts.restarts += 1;
         system.seen().first_restart.get_or_insert(sentence);
         self.owe(Duty::StayUp, &format!("does not stay up: it {first_line}"), ctx);
+        Self::restart_soon(ctx);
+    }
+
+    pub(super) fn restart_soon(ctx: &mut Context<'_, Self>) {
         // With the default timescale, that is the delay of systemd.
-        ctx.set_timer(Timer::Restart, Duration::from_nanos(system.timescale().as_nanos() / 10));
+        let delay = Duration::from_nanos(System::current().timescale().as_nanos() / 10);
+        ctx.set_timer(Timer::Restart, delay);
     }
 
     /// A node that has exited with success owes a process, unless it is a job. Until the roles are
@@ -132,7 +162,7 @@ impl Hosted {
         }
     }
 
-    fn owe(&self, duty: Duty, why: &str, ctx: &mut Context<'_, Self>) {
+    pub(super) fn owe(&self, duty: Duty, why: &str, ctx: &mut Context<'_, Self>) {
         let system = self.machine.system();
         if system.must_recover {
             let since = *system.run().unsteady.entry(ctx.me()).or_insert(ctx.elapsed());
@@ -142,7 +172,7 @@ impl Hosted {
 
     pub(super) fn become_steady(&self, ctx: &mut Context<'_, Self>) {
         // A pause may have held back the timer, so that the end of the process came too late to cancel it.
-        if RUNTIMES.with_borrow(|all| all.contains_key(&ctx.me())) {
+        if Self::has_process(ctx) {
             self.machine.system().run().unsteady.remove(&ctx.me());
             Duty::Run.fulfil(ctx.me(), ctx);
             Duty::StayUp.fulfil(ctx.me(), ctx);
@@ -151,35 +181,9 @@ impl Hosted {
 
     pub(super) fn restart(&mut self, ctx: &mut Context<'_, Self>) {
         // A pause may have held back the timer, so that a kill came too late to cancel it.
-        if self.kills == 0 && !RUNTIMES.with_borrow(|all| all.contains_key(&ctx.me())) {
+        if self.kills == 0 && !Self::has_process(ctx) {
             ctx.log("starts again".to_owned());
             self.start_process(ctx);
-        }
-    }
-
-    pub(super) fn set_fault(
-        &mut self,
-        fault: MachineFault,
-        begins: bool,
-        ctx: &mut Context<'_, Self>,
-    ) {
-        let machine = self.machine.clone();
-        match fault {
-            MachineFault::Kill if begins => {
-                self.kills += 1;
-                machine.system().run().killed.insert(ctx.me());
-                self.end_process(ctx);
-            }
-            MachineFault::Kill => {
-                self.kills -= 1;
-                self.restart(ctx);
-            }
-            MachineFault::Reset => {
-                self.step(ctx, Input::Event(&mut || machine.lock().tcp.set_resetting(begins)));
-            }
-            MachineFault::DiskFull => machine.lock().disk.errors.full.set(begins),
-            MachineFault::DiskFail => machine.lock().disk.errors.failing.set(begins),
-            _ => unreachable!("the kernel has no other fault for a machine"),
         }
     }
 }

@@ -5,14 +5,28 @@ use sim_core::time::Time;
 
 use super::{Hosted, Timer};
 use crate::cluster::assertions::Line;
+use crate::cluster::driver::Order;
 use crate::problem::Note;
 use crate::runtime::Input;
+use crate::supervisor::Cause;
 
 impl Hosted {
     /// Gives a client its next operation, if it has none.
     pub(super) fn feed(&mut self, ctx: &mut Context<'_, Self>) {
-        if let Some(line) = self.driver.as_mut().and_then(|driver| driver.next_line(ctx)) {
-            self.step(ctx, Input::Line(&line));
+        match self.driver.as_mut().and_then(|driver| driver.next_order(ctx)) {
+            Some(Order::Line(line)) => self.step(ctx, Input::Line(&line)),
+            Some(Order::Command(program)) => self.start(Some(&program), ctx),
+            None => {}
+        }
+    }
+
+    /// Takes the answer of a command that has ended. `failure` says how, unless that was with success.
+    pub(super) fn end_command(&mut self, failure: Option<&str>, ctx: &mut Context<'_, Self>) {
+        self.end_process(ctx);
+        match self.driver.as_mut().expect("only a client has commands").take_exit(failure, ctx) {
+            Ok(Some(result)) => self.end_operation(result, ctx),
+            Ok(None) => {}
+            Err(sentence) => self.supervise(Cause::Unsupported, &sentence, ctx),
         }
     }
 
@@ -21,6 +35,15 @@ impl Hosted {
         match timer {
             Timer::Setup => driver.add_setup(),
             Timer::LastRound => driver.continue_last_round(&mut self.operations, ctx),
+            Timer::Answer if driver.has_commands() => {
+                if Self::has_process(ctx) {
+                    let time = self.machine.system().timescale();
+                    self.end_command(
+                        Some(&format!("was killed after the `timescale` of {time}")),
+                        ctx,
+                    );
+                }
+            }
             Timer::Answer => {
                 if let Some(sentence) = driver.silence() {
                     self.step(ctx, Input::Halt(&sentence));

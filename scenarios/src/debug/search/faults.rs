@@ -7,7 +7,7 @@ use sim_core::protocol::{Contract, Premises};
 use sim_core::time::Duration;
 
 use super::dice::{Dice, part, time};
-use crate::debug::policy::{Policy, RESET};
+use crate::debug::policy::{Policy, RESET, STOP};
 use crate::load::form;
 
 /// What a schedule is drawn for.
@@ -100,7 +100,7 @@ impl Stage<'_> {
     /// The same for a kind as a test names it.
     pub(super) fn draws(&self, name: &str) -> bool {
         if self.policy.exits.contains(&name) {
-            return self.only.is_none_or(|only| only.contains(&name));
+            return self.only.map_or(name != STOP, |only| only.contains(&name));
         }
         form::kind(name).is_some_and(|info| self.allows(info.kind))
     }

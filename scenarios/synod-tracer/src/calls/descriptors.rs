@@ -34,7 +34,9 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                         os.set_flags(fd, flags & !O_NONBLOCK | wanted).map(|()| 0)
                     }
                     (FIONREAD, _) => value.put(os.readable(fd)? as c_int).map(|()| 0),
-                    (FIOCLEX | FIONCLEX, _) => Ok(0),
+                    (request @ (FIOCLEX | FIONCLEX), _) => {
+                        os.closes_on_exec(fd, Some(request == FIOCLEX)).map(|_| 0)
+                    }
                     (request @ SIOCGIFNAME..=SIOCETHTOOL, _) => {
                         super::sockets::ask_interfaces(os, fd, request, value).map(|()| 0)
                     }
@@ -55,7 +57,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 schedule(os, fd, flags.int(), new, old)
             }
 
-            (SYS_epoll_create1, _) => Ok(os.epoll()? as usize),
+            (SYS_epoll_create1, [flags, ..]) => Ok(os.epoll(flags.int())? as usize),
             (SYS_epoll_ctl, [_, operation, watched, event, ..]) => {
                 let interest =
                     if operation.int() == EPOLL_CTL_DEL { None } else { Some(event.get()?) };
@@ -124,12 +126,15 @@ unsafe fn control(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Resul
         |name: &str| Err(Error::Refused(format!("whose command {name} is not simulated")));
     match command {
         F_GETFD if value.1 == Memory::OWN => return Err(Error::Real),
-        F_GETFD => return os.flags(fd).map(|_| FD_CLOEXEC as usize),
-        F_DUPFD | F_DUPFD_CLOEXEC => return Ok(os.duplicate(fd, value.int())? as usize),
+        F_GETFD => return os.closes_on_exec(fd, None).map(usize::from),
+        F_SETFD => _ = os.closes_on_exec(fd, Some(value.int() & FD_CLOEXEC != 0))?,
+        F_DUPFD | F_DUPFD_CLOEXEC => {
+            let new = os.duplicate(fd, value.int())?;
+            _ = os.closes_on_exec(new, Some(command == F_DUPFD_CLOEXEC));
+            return Ok(new as usize);
+        }
         F_GETFL => return Ok(os.flags(fd)? as usize),
         F_SETFL => os.set_flags(fd, value.int())?,
-        // A node is one process, so nobody inherits a descriptor.
-        F_SETFD => _ = os.flags(fd)?,
         F_SETLK | F_SETLKW | F_GETLK | F_OFD_SETLK | F_OFD_SETLKW | F_OFD_GETLK => {
             // SAFETY: these commands take a `flock`.
             unsafe { super::files::lock_range(os, fd, command, value) }?;

@@ -217,7 +217,7 @@ pub(super) unsafe fn lock_range(os: &dyn Os, fd: Fd, command: c_int, value: Argu
         kind: given.l_type.into(),
         start: one.min(other),
         end: one.max(other),
-        is_of_process: matches!(command, F_SETLK | F_SETLKW | F_GETLK),
+        process: matches!(command, F_SETLK | F_SETLKW | F_GETLK).then(|| os.process_id()),
     };
     if !matches!(command, F_GETLK | F_OFD_GETLK) {
         return os.lock_range(fd, wanted, matches!(command, F_SETLKW | F_OFD_SETLKW));
@@ -230,7 +230,7 @@ pub(super) unsafe fn lock_range(os: &dyn Os, fd: Fd, command: c_int, value: Argu
             l_whence: SEEK_SET as c_short,
             l_start: held.start as i64,
             l_len: if held.end == u64::MAX { 0 } else { (held.end - held.start) as i64 },
-            l_pid: if held.is_of_process { os.process_id() as pid_t } else { -1 },
+            l_pid: held.process.map_or(-1, |id| id as pid_t),
         };
     }
     // SAFETY: these two commands write their answer there.

@@ -72,6 +72,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
             }
             (SYS_recvfrom, [_, buffer, count, flags, from, length]) => {
                 let (bytes, sender) = os.receive(fd, count.0, flags.int())?;
+                os.take_enclosed(0, 0)?;
                 put_sender(os, fd, [from, length], sender)?;
                 let taken = buffer.fill(count.0, &bytes)?;
                 return Ok(if flags.int() & MSG_TRUNC == 0 { taken } else { bytes.len() });
@@ -101,16 +102,57 @@ unsafe fn send(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result<us
     // SAFETY: a message has so many readable buffers, and an address or null.
     unsafe {
         let message: msghdr = header.get()?;
-        if message.msg_controllen >= size_of::<cmsghdr>()
-            && header.with(message.msg_control as usize).get::<cmsghdr>()?.cmsg_level == SOL_SOCKET
-        {
-            return Err(Error::Refused(
-                "but descriptors and credentials cannot be sent".to_owned(),
-            ));
-        }
         let bytes =
             Buffers::new(header.with(message.msg_iov as usize), message.msg_iovlen)?.gather()?;
+        if message.msg_controllen >= size_of::<cmsghdr>() {
+            enclose(os, header.with(message.msg_control as usize))?;
+        }
         os.send(fd, &bytes, flags, header.with(message.msg_name as usize).address().ok())
+    }
+}
+
+/// Takes the descriptors of the first control message.
+unsafe fn enclose(os: &dyn Os, control: Argument) -> Result {
+    /// `SCM_MAX_FD`.
+    const MOST: usize = 253;
+    // SAFETY: a header is followed by as many bytes as it says.
+    unsafe {
+        let header: cmsghdr = control.get()?;
+        let count = header.cmsg_len.saturating_sub(size_of::<cmsghdr>()) / size_of::<Fd>();
+        match (header.cmsg_level, header.cmsg_type) {
+            (SOL_SOCKET, SCM_RIGHTS) if count > MOST => Err(Error::Errno(EINVAL)),
+            (SOL_SOCKET, SCM_RIGHTS) => {
+                os.enclose(&control.plus(size_of::<cmsghdr>()).slice(count)?)
+            }
+            (SOL_SOCKET, _) => Err(Error::Refused("but credentials cannot be sent".to_owned())),
+            _ => Ok(()),
+        }
+    }
+}
+
+/// Writes the control message for the descriptors that have arrived.
+unsafe fn put_enclosed(
+    os: &dyn Os,
+    header: Argument,
+    message: &mut msghdr,
+    flags: c_int,
+) -> Result {
+    let room = std::mem::take(&mut message.msg_controllen);
+    let most = room.saturating_sub(size_of::<cmsghdr>()) / size_of::<Fd>();
+    let flags = if flags & MSG_CMSG_CLOEXEC == 0 { 0 } else { O_CLOEXEC };
+    let (enclosed, is_cut) = os.take_enclosed(most, flags)?;
+    message.msg_flags |= if is_cut { MSG_CTRUNC } else { 0 };
+    if enclosed.is_empty() {
+        return Ok(());
+    }
+
+    let cmsg_len = size_of::<cmsghdr>() + size_of_val(&enclosed[..]);
+    message.msg_controllen = cmsg_len.next_multiple_of(size_of::<usize>()).min(room);
+    let control = header.with(message.msg_control as usize);
+    // SAFETY: the message has that room.
+    unsafe {
+        control.put(cmsghdr { cmsg_len, cmsg_level: SOL_SOCKET, cmsg_type: SCM_RIGHTS })?;
+        control.plus(size_of::<cmsghdr>()).fill(most, &enclosed).map(drop)
     }
 }
 
@@ -122,8 +164,8 @@ unsafe fn receive(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result
         let (bytes, sender) = os.receive(fd, buffers.room(), flags)?;
         let length = Argument::own(&raw mut message.msg_namelen as usize);
         put_sender(os, fd, [header.with(message.msg_name as usize), length], sender)?;
-        message.msg_controllen = 0;
         message.msg_flags = if bytes.len() > buffers.room() { MSG_TRUNC } else { 0 };
+        put_enclosed(os, header, &mut message, flags)?;
         header.put(message)?;
         let taken = buffers.scatter(&bytes)?;
         Ok(if flags & MSG_TRUNC == 0 { taken } else { bytes.len() })

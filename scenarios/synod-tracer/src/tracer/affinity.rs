@@ -8,7 +8,7 @@ use std::mem;
 use std::rc::{Rc, Weak};
 use std::sync::Mutex;
 
-use libc::{cpu_set_t, pid_t};
+use libc::cpu_set_t;
 
 thread_local!(static CURRENT: RefCell<Weak<Cores>> = const { RefCell::new(Weak::new()) });
 
@@ -17,7 +17,6 @@ static TAKEN: Mutex<Vec<usize>> = Mutex::new(Vec::new());
 
 struct Cores {
     core: Option<usize>,
-    chosen: cpu_set_t,
     before: cpu_set_t,
 }
 
@@ -27,10 +26,9 @@ pub(super) struct Pinned {
 }
 
 impl Pinned {
-    pub(super) fn with(process: pid_t) -> Self {
+    pub(super) fn new() -> Self {
         let cores = CURRENT.with_borrow(Weak::upgrade).unwrap_or_else(|| Rc::new(Cores::choose()));
         CURRENT.set(Rc::downgrade(&cores));
-        confine(process, &cores.chosen);
         Self { _cores: cores }
     }
 }
@@ -52,8 +50,8 @@ impl Cores {
                 libc::CPU_SET(core, &mut chosen);
                 taken.push(core);
             }
-            confine(0, &chosen);
-            Self { core, chosen, before }
+            confine(&chosen);
+            Self { core, before }
         }
     }
 }
@@ -64,12 +62,12 @@ impl Drop for Cores {
         if let Some(place) = taken.iter().position(|core| Some(*core) == self.core) {
             taken.swap_remove(place);
         }
-        confine(0, &self.before);
+        confine(&self.before);
     }
 }
 
 /// A failure costs only time.
-fn confine(thread: pid_t, cores: &cpu_set_t) {
+fn confine(cores: &cpu_set_t) {
     // SAFETY: the size is that of the set.
-    unsafe { libc::sched_setaffinity(thread, size_of::<cpu_set_t>(), cores) };
+    unsafe { libc::sched_setaffinity(0, size_of::<cpu_set_t>(), cores) };
 }

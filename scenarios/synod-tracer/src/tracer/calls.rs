@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use libc::*;
 
-use super::thread::{Thread, child_process};
+use super::thread::Thread;
 use super::tracee::SYSCALL;
 use super::vdso::{PAGE, SCRATCH};
-use crate::argument::Argument;
+use crate::argument::{Argument, registers};
 use crate::calls::{self, name};
 use crate::os::Error::{Errno, Real, Refused};
-use crate::os::{At, Ending, Error, Result};
+use crate::os::{At, Clock, Ending, Error, Result};
 
 impl Thread {
     /// Handles the call at which the thread has stopped.
@@ -33,7 +33,11 @@ impl Thread {
             }
             Err(Errno(error)) => {
                 if error == EPIPE && raises_sigpipe(number, arguments) {
-                    _ = self.send(Some(self.os.thread_id()), SIGPIPE);
+                    _ = self.send(
+                        self.os.process_id() as c_int,
+                        Some(self.os.thread_id()),
+                        SIGPIPE,
+                    );
                 }
                 -i64::from(error) as u64
             }
@@ -44,48 +48,58 @@ impl Thread {
     }
 
     fn perform(&mut self, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
+        if is_optional(number, arguments) && self.os.declines(name(number)) {
+            return Err(Refused("which the test declines".to_owned()));
+        }
         let os = &*self.os;
-        let is_own = |process: Argument| process.int().unsigned_abs() == os.process_id();
+        let with_flags =
+            |flags: c_int| registers(&[flags as usize]).map(|it| arguments[0].with(it));
 
         // SAFETY: the arguments point into another process, and the types have only integers.
         unsafe {
             match (number, arguments) {
                 (SYS_futex, _) => return self.futex(arguments),
-                (SYS_clone, _) => return self.start_thread(arguments),
+                (SYS_clone, _) => return self.start(arguments),
+                (SYS_fork, _) => return self.start(with_flags(0)),
+                (SYS_vfork, _) => return self.start(with_flags(CLONE_VM | CLONE_VFORK)),
+                (SYS_execve, [path, words, variables, ..]) => {
+                    return self.execute(path.path_in(AT_FDCWD)?.at(), [words, variables]);
+                }
+                (SYS_execveat, [folder, path, words, variables, ..]) => {
+                    return self.execute(path.path_in(folder.int())?.at(), [words, variables]);
+                }
                 (SYS_set_tid_address, [word, ..]) => {
                     self.join_word = word.0;
                     return Ok(os.thread_id() as usize);
                 }
-                (SYS_exit_group, [status, ..]) => os.terminate(Ending::Exit(status.0 as u8)),
-                (SYS_fork | SYS_vfork, _) => return Err(child_process()),
-                (SYS_execve, [path, ..]) | (SYS_execveat, [_, path, ..]) => {
-                    let path = path.text()?;
-                    let name = Path::new(&path).file_name().unwrap_or_default().display();
-                    return Err(Refused(format!(
-                        "but a node runs one program. Name `{name}` itself in `Program::new`"
-                    )));
-                }
+                (SYS_set_robust_list, [head, ..]) => self.robust_list = head.0,
+                (SYS_exit_group, [status, ..]) => self.end_process(Ending::Exit(status.0 as u8)),
 
                 (SYS_rt_sigaction, [signal, new, ..]) => return self.set_action(signal.int(), new),
                 (SYS_rt_sigtimedwait, [set, info, timeout, ..]) => {
                     return self.wait_for_signal(set, info, timeout.time()?);
                 }
                 (SYS_pause | SYS_rt_sigsuspend, _) => os.sleep(Duration::MAX)?,
-                (SYS_kill, [process, signal, ..]) if is_own(process) || process.int() == 0 => {
-                    self.send(None, signal.int())?;
+                (SYS_kill, [which, signal, ..]) => self.send(which.int(), None, signal.int())?,
+                (SYS_tgkill, [process, thread, signal, ..]) if process.int() > 0 => {
+                    self.send(process.int(), Some(thread.0 as u32), signal.int())?;
                 }
-                (SYS_tgkill, [process, thread, signal, ..]) if is_own(process) => {
-                    self.send(Some(thread.0 as u32), signal.int())?;
-                }
+                (SYS_tgkill, _) => return Err(Errno(EINVAL)),
                 (SYS_tkill, [thread, signal, ..]) => {
-                    self.send(Some(thread.0 as u32), signal.int())?;
+                    self.send(os.process_id() as c_int, Some(thread.0 as u32), signal.int())?;
                 }
-                // A machine has no other process.
-                (SYS_kill | SYS_tgkill, _) => return Err(Errno(ESRCH)),
-                // Timers with signals can only be turned off.
-                (SYS_alarm, [seconds, ..]) if seconds.int() == 0 => {}
-                (SYS_setitimer, [_, new, Argument(0, _), ..])
-                    if new.get::<[u64; 4]>()? == [0; 4] => {}
+                (SYS_signalfd, [fd, set, ..]) => return self.open_signal_file(fd.int(), set, 0),
+                (SYS_signalfd4, [fd, set, _, flags, ..]) => {
+                    return self.open_signal_file(fd.int(), set, flags.int());
+                }
+                // nginx asks for a signal on input from its workers, and does without.
+                (SYS_fcntl, [fd, command, ..]) if command.int() == F_SETOWN => {
+                    _ = os.flags(fd.int())?
+                }
+                (SYS_ioctl, [fd, request, ..]) if Ioctl::from(request.0 as u32) == FIOASYNC => {
+                    os.flags(fd.int())?;
+                    os.note_missing("SIGIO");
+                }
 
                 // The real machine may or may not have huge pages, so a node has none.
                 (SYS_mmap, [_, _, _, flags, ..]) if flags.int() & MAP_HUGETLB != 0 => {
@@ -93,8 +107,11 @@ impl Thread {
                 }
                 (SYS_mmap, _) => return self.map_file(arguments),
                 (SYS_msync, _) => return calls::decode(os, number, arguments),
-                (SYS_dup2 | SYS_dup3, [fd, new, ..]) => {
+                (SYS_dup2 | SYS_dup3, [fd, new, flags, ..]) => {
                     os.duplicate_as(fd.int(), new.int())?;
+                    if number == SYS_dup3 {
+                        os.closes_on_exec(new.int(), Some(flags.int() & O_CLOEXEC != 0))?;
+                    }
                     return Ok(new.int() as usize);
                 }
                 (SYS_select | SYS_pselect6, _) => {
@@ -125,6 +142,9 @@ impl Thread {
                 }
 
                 _ if let Some(result) = self.identify(number, arguments) => return result,
+                _ if let Some(result) = self.relate(number, arguments) => return result,
+                _ if let Some(result) = self.time(number, arguments) => return result,
+                _ if let Some(result) = self.share(number, arguments) => return result,
                 _ if let Some(result) = self.fact(number, arguments) => return result,
                 _ if let Some(error) = self.decline(number, arguments) => return Err(Errno(error)),
                 _ => {
@@ -178,6 +198,11 @@ impl Thread {
 
     fn futex(&self, arguments: [Argument; 6]) -> Result<usize> {
         let [word, operation, value, ..] = arguments;
+        let wake = |most: usize| {
+            let is_private = operation.int() & FUTEX_PRIVATE_FLAG != 0;
+            let others = if is_private { 0 } else { self.os.wake_shared(word.0) };
+            Ok((self.os.wake(word.0, most)? + others).min(most))
+        };
         match operation.int() & FUTEX_CMD_MASK {
             // SAFETY: the arguments point into another process.
             FUTEX_WAIT | FUTEX_WAIT_BITSET => unsafe {
@@ -188,9 +213,9 @@ impl Thread {
                 }
                 self.os.wait_for_wake(word.0, timeout).map(|()| 0)
             },
-            FUTEX_WAKE | FUTEX_WAKE_BITSET => self.os.wake(word.0, value.int().max(1) as usize),
+            FUTEX_WAKE | FUTEX_WAKE_BITSET => wake(value.int().max(1) as usize),
             // A waiter must expect to be woken too early, and then waits at the other word itself.
-            FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => self.os.wake(word.0, usize::MAX),
+            FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => wake(usize::MAX),
             other => Err(Refused(format!("whose operation {other} is not simulated"))),
         }
     }
@@ -202,7 +227,7 @@ impl Thread {
     }
 
     /// The program has no real descriptors. So it is made to open one of the tracer's, to map that, and to close it.
-    fn map_file(&self, arguments: [Argument; 6]) -> Result<usize> {
+    pub(super) fn map_file(&self, arguments: [Argument; 6]) -> Result<usize> {
         let [_, _, access, flags, fd, _] = arguments;
         let real = self.os.mappable(fd.int(), access.int(), flags.int())?;
         let path = format!("/proc/{}/fd/{real}\0", std::process::id());
@@ -223,12 +248,24 @@ impl Thread {
     }
 }
 
+/// Whether a test can decline a call although it is simulated. Tests of earlier releases had to, and count on its error.
+const fn is_optional(number: c_long, [first, ..]: [Argument; 6]) -> bool {
+    match number {
+        SYS_clone => first.int() & CLONE_THREAD == 0,
+        SYS_timer_create => !matches!(calls::clock(first), Clock::Processor),
+        SYS_fork | SYS_vfork | SYS_execve | SYS_execveat | SYS_signalfd | SYS_signalfd4
+        | SYS_alarm | SYS_setitimer | SYS_shmget => true,
+        _ => false,
+    }
+}
+
 /// As signal(7) lists them.
 const fn can_restart(number: c_long, [_, _, _, timeout, ..]: [Argument; 6]) -> bool {
     match number {
         SYS_futex => timeout.is_null(),
         SYS_read | SYS_readv | SYS_write | SYS_writev | SYS_accept | SYS_accept4 | SYS_recvfrom
-        | SYS_recvmsg | SYS_recvmmsg | SYS_sendto | SYS_sendmsg | SYS_flock | SYS_fcntl => true,
+        | SYS_recvmsg | SYS_recvmmsg | SYS_sendto | SYS_sendmsg | SYS_flock | SYS_fcntl
+        | SYS_wait4 | SYS_waitid => true,
         _ => false,
     }
 }

@@ -25,11 +25,15 @@ impl Child {
     pub(super) const fn id(&self) -> pid_t {
         self.0
     }
+
+    pub(super) fn kill(&self) {
+        kill(self.0);
+    }
 }
 
 impl Drop for Child {
     fn drop(&mut self) {
-        kill(self.0);
+        self.kill();
     }
 }
 

@@ -6,7 +6,6 @@ use libc::*;
 
 use super::thread::Thread;
 use crate::argument::Argument;
-use crate::calls;
 use crate::os::Error::{Errno, Real};
 use crate::os::{Clock, MOST_DESCRIPTORS, Result};
 
@@ -21,12 +20,6 @@ impl Thread {
         Some(match (number, arguments) {
             (SYS_getgroups, _) => Ok(0),
             (SYS_capget, [_, sets, ..]) => self.put(sets, [0_u32; 6]),
-            (SYS_getppid, _) => Ok(1),
-            (SYS_getpgrp | SYS_getpgid | SYS_getsid | SYS_setsid, _) => {
-                Ok(self.os.process_id() as usize)
-            }
-            (SYS_wait4 | SYS_waitid, _) => Err(Errno(ECHILD)),
-            (SYS_umask, _) => Ok(0o022),
 
             (SYS_getrlimit, [resource, out, ..]) | (SYS_prlimit64, [_, resource, _, out, ..]) => {
                 let limit = match resource.0 as u32 {
@@ -60,20 +53,6 @@ impl Thread {
             (SYS_sched_getscheduler, _) => Ok(SCHED_OTHER as usize),
             // Linux returns 20 minus the niceness.
             (SYS_getpriority, _) => Ok(20),
-            // Computing takes no time, so the timers of watchdogs and profilers never expire. Only these can be made.
-            (SYS_timer_create, [clock, _, id, ..])
-                if matches!(calls::clock(clock), Clock::Processor) =>
-            {
-                self.put(id, 0_u32)
-            }
-            (SYS_timer_settime, [_, _, _, old, ..]) | (SYS_timer_gettime, [_, old, ..]) => {
-                self.put(old, [0_u64; 4])
-            }
-            (SYS_timer_delete | SYS_timer_getoverrun, _) => Ok(0),
-            (SYS_setitimer, [which, _, old, ..]) if which.int() != ITIMER_REAL => {
-                self.put(old, [0_u64; 4])
-            }
-            (SYS_getitimer, [_, old, ..]) => self.put(old, [0_u64; 4]),
             (SYS_sched_rr_get_interval, [_, out, ..]) => {
                 self.put(out, timespec { tv_sec: 0, tv_nsec: 0 })
             }
@@ -85,26 +64,17 @@ impl Thread {
             }
             (SYS_prctl, [option, ..]) => match option.int() {
                 PR_SET_NAME | PR_GET_NAME => Err(Real),
-                PR_SET_DUMPABLE
-                | PR_SET_PDEATHSIG
-                | PR_SET_KEEPCAPS
-                | PR_SET_NO_NEW_PRIVS
-                | PR_SET_THP_DISABLE
-                | PR_SET_TIMERSLACK
-                | PR_SET_CHILD_SUBREAPER
-                | PR_CAPBSET_DROP
-                | PR_CAPBSET_READ
-                | PR_GET_KEEPCAPS
+                PR_SET_DUMPABLE | PR_SET_KEEPCAPS | PR_SET_NO_NEW_PRIVS | PR_SET_THP_DISABLE
+                | PR_SET_TIMERSLACK | PR_CAPBSET_DROP | PR_CAPBSET_READ | PR_GET_KEEPCAPS
                 | PR_GET_SECCOMP => Ok(0),
                 PR_GET_DUMPABLE | PR_GET_THP_DISABLE | PR_GET_NO_NEW_PRIVS => Ok(1),
                 _ => Err(Errno(EINVAL)),
             },
 
-            // Nothing in a node checks permissions or limits, swaps, or outlives a thread that holds a lock.
+            // Nothing in a node checks permissions or limits, or swaps.
             (
-                SYS_setgroups | SYS_capset | SYS_setpgid | SYS_setrlimit | SYS_sched_setattr
-                | SYS_mlock | SYS_mlock2 | SYS_munlock | SYS_mlockall | SYS_munlockall
-                | SYS_set_robust_list,
+                SYS_setgroups | SYS_capset | SYS_setrlimit | SYS_sched_setattr | SYS_mlock
+                | SYS_mlock2 | SYS_munlock | SYS_mlockall | SYS_munlockall,
                 _,
             ) => Ok(0),
             _ => return None,
@@ -127,7 +97,7 @@ impl Thread {
     }
 
     /// Writes a result, if the caller wants it.
-    fn put<T: Copy>(&self, out: Argument, value: T) -> Result<usize> {
+    pub(super) fn put<T: Copy>(&self, out: Argument, value: T) -> Result<usize> {
         if !out.is_null() {
             self.tracee.write(out.0, &[value])?;
         }

@@ -36,8 +36,8 @@ impl Thread {
             Emulated::Features
         } else {
             // It runs at 1 GHz, and no two readings are equal.
-            let cycles = (now.as_nanos() as u64).max(self.process.cycles.load(Relaxed) + 1);
-            self.process.cycles.store(cycles, Relaxed);
+            let cycles = (now.as_nanos() as u64).max(self.process.tree.cycles.load(Relaxed) + 1);
+            self.process.tree.cycles.store(cycles, Relaxed);
             (registers.rax, registers.rdx) = (u64::from(cycles as u32), cycles >> 32);
             if instruction == RDTSCP {
                 registers.rcx = 0;

@@ -1,22 +1,21 @@
 //! Starts a process so that nothing in it depends on the moment or on the test's own state.
 
+use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::mem;
 use std::os::unix::process::CommandExt as _;
 use std::process::{Command, Stdio};
-use std::sync::Arc;
 use std::time::Duration;
 
 use libc::*;
 
-use super::affinity::Pinned;
 use super::child::Child;
 use super::facts::STACK_BYTES;
+use super::filter;
+use super::process::Tree;
 use super::signals::bit;
-use super::thread::Process;
 use super::tracee::{SYSCALL, Stop, TICK, Tracee, result_of};
-use super::vdso::{CODE, PAGE, SCRATCH, VARIABLES, Vdso};
-use super::{Traced, filter};
+use super::vdso::{CODE, PAGE, SCRATCH, VARIABLES};
 use crate::argument::registers;
 use crate::os::Error::Errno;
 use crate::os::{Os, Result};
@@ -38,13 +37,28 @@ processor with FSGSBASE, and SYNOD_REAL_THREADS must not be set";
 const FORBIDDEN: &str = "Linux does not let this test use ptrace, or turn off the randomisation of addresses. Do not run \
 it under `strace -f`, keep kernel.yama.ptrace_scope below 2, and start a container with `--security-opt seccomp=unconfined`";
 
-pub(super) fn launch(mut command: Command) -> io::Result<Traced> {
+/// The path at which a new process finds the `copy` that it is given. A path with the tracer's number would differ between runs.
+pub(super) const COPY: &str = "/proc/self/fd/1";
+
+/// A process that is stopped before its first instruction.
+pub(super) struct Launched {
+    pub(super) child: Child,
+    pub(super) tracee: Tracee,
+    /// Where Linux has put the auxiliary vector.
+    pub(super) auxiliary: usize,
+}
+
+pub(super) fn launch(
+    mut command: Command,
+    copy: Option<File>,
+    tree: &Tree,
+) -> io::Result<Launched> {
     if !crate::turns::shares_real_thread() {
         return Err(io::Error::new(ErrorKind::Unsupported, NO_CONTEXTS));
     }
 
-    let (vdso, pages) = Vdso::new()?;
-    command.stdin(pages).stdout(Stdio::null()).stderr(Stdio::null());
+    let output = copy.map_or_else(Stdio::null, Stdio::from);
+    command.stdin(tree.pages.try_clone()?).stdout(output).stderr(Stdio::null());
     let parent = std::process::id() as pid_t;
     // SAFETY: the closure makes only system calls.
     unsafe { command.pre_exec(move || before_exec(parent)) };
@@ -67,7 +81,6 @@ pub(super) fn launch(mut command: Command) -> io::Result<Traced> {
     if first.registers.cs != USER_CS {
         return Err(io::Error::new(ErrorKind::Unsupported, "it is no program for x86-64"));
     }
-    let pinned = Pinned::with(child.id());
     confine(&first).and_then(|()| start_ticks(&first)).map_err(failed)?;
     let auxiliary = auxiliary_vector(&first).map_err(failed)?;
 
@@ -75,7 +88,7 @@ pub(super) fn launch(mut command: Command) -> io::Result<Traced> {
     _ = first.call(SYS_arch_prctl, &[ARCH_SET_CPUID, 0]);
     first.store();
     first.set_mask(0);
-    Ok(Traced { process: Arc::new(Process::new(vdso)), first, auxiliary, child, _pinned: pinned })
+    Ok(Launched { child, tracee: first, auxiliary })
 }
 
 /// Runs in the new process, which is still a copy of the test.
@@ -155,7 +168,7 @@ fn early_call(tracee: &Tracee, number: c_long, arguments: &[usize]) -> Result<us
     if stop == Stop::Signal(SIGTRAP) { result_of(helper.registers.rax) } else { Err(Errno(ESRCH)) }
 }
 
-fn start_ticks(tracee: &Tracee) -> Result {
+pub(super) fn start_ticks(tracee: &Tracee) -> Result {
     // SAFETY: it has only integers and pointers.
     let mut event: sigevent = unsafe { mem::zeroed() };
     (event.sigev_notify, event.sigev_signo) = (SIGEV_SIGNAL, TICK);

@@ -33,6 +33,7 @@ impl Thread {
         }
 
         let mask = self.tracee.words::<1>(address)?[0] as u64;
+        self.raise_pending();
         self.tracee.call(SYS_rt_sigpending, &[SCRATCH, MASK_BYTES])?;
         if self.tracee.words::<1>(SCRATCH)?[0] as u64 & !mask != 0 {
             self.os.interrupt();

@@ -5,8 +5,6 @@ use std::io;
 use std::ops::Range;
 use std::os::unix::fs::FileExt as _;
 
-use libc::pid_t;
-
 use super::tracee::Tracee;
 use super::vdso::PAGE;
 use crate::maps::Mapping;
@@ -17,10 +15,23 @@ const PAGES_AT_ONCE: usize = 1 << 14;
 /// In an entry of that table, these bits say that the page is in memory or swapped out.
 const IS_USED: u64 = 0b11 << 62;
 
+/// Whether some processes together use more than so many bytes.
+pub(super) fn exceed(processes: &[u32], limit: u64) -> bool {
+    // The first sum counts a shared page for each process that has it. The second is exact, but takes long to read.
+    processes.iter().map(resident_bytes).sum::<u64>() > limit
+        && (processes.len() == 1 || processes.iter().map(proportional_bytes).sum::<u64>() > limit)
+}
+
 /// 0 if Linux does not tell.
-pub(super) fn resident_bytes(process: pid_t) -> u64 {
+fn resident_bytes(process: &u32) -> u64 {
     let counts = std::fs::read_to_string(format!("/proc/{process}/statm")).unwrap_or_default();
     counts.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0) * PAGE as u64
+}
+
+fn proportional_bytes(process: &u32) -> u64 {
+    let sums = std::fs::read_to_string(format!("/proc/{process}/smaps_rollup")).unwrap_or_default();
+    let mut words = sums.split_whitespace().skip_while(|word| *word != "Pss:");
+    words.nth(1).and_then(|kibibytes| kibibytes.parse().ok()).unwrap_or(0) << 10
 }
 
 /// All that a process can have written, in parts with their addresses.

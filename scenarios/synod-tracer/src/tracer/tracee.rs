@@ -32,7 +32,7 @@ pub(super) enum Stop {
     Call,
     /// It is about to get a signal.
     Signal(c_int),
-    /// It has started a thread.
+    /// It has started a thread or a process.
     Cloned,
     /// This signal has ended the process.
     Dead(c_int),
@@ -115,6 +115,12 @@ impl Tracee {
         let arguments = [self.process, self.thread, signal].map(|it| it as usize);
         // SAFETY: it takes no pointer.
         unsafe { real::syscall(SYS_tgkill, registers(&arguments)) };
+    }
+
+    /// The same for whichever thread of its process first takes it.
+    pub(super) fn raise_in_process(&self, signal: c_int) {
+        // SAFETY: it takes no pointer.
+        unsafe { real::syscall(SYS_kill, registers(&[self.process as usize, signal as usize])) };
     }
 
     fn go(&mut self, how: c_uint, signal: c_int, awaited: pid_t) -> Stop {

@@ -1,0 +1,110 @@
+//! The calls that start a thread or a process.
+//!
+//! Each new process is a real child of the tracer, so no program gets a real `SIGCHLD`. Linux is not told of a `vfork`,
+//! since the parent must wait in the simulation.
+
+use libc::*;
+
+use super::child::Child;
+use super::process::Process;
+use super::thread::Thread;
+use super::tracee::Tracee;
+use super::{launch, lock};
+use crate::argument::Argument;
+use crate::os::Error::{Errno, Refused};
+use crate::os::Result;
+
+/// The flags of `clone` that a new process may have. The lowest byte is the signal for its parent.
+const OF_PROCESS: c_int = CLONE_VM
+    | CLONE_VFORK
+    | CLONE_SETTLS
+    | CLONE_PARENT_SETTID
+    | CLONE_CHILD_SETTID
+    | CLONE_CHILD_CLEARTID
+    | CSIGNAL;
+
+const NAMESPACES: c_int = CLONE_NEWNS
+    | CLONE_NEWCGROUP
+    | CLONE_NEWUTS
+    | CLONE_NEWIPC
+    | CLONE_NEWUSER
+    | CLONE_NEWPID
+    | CLONE_NEWNET;
+
+impl Thread {
+    /// The call `clone`.
+    pub(super) fn start(&self, arguments: [Argument; 6]) -> Result<usize> {
+        let flags = arguments[0].int();
+        if flags & CLONE_THREAD != 0 && flags & (CLONE_UNTRACED | CLONE_VFORK) == 0 {
+            self.start_thread(arguments)
+        } else if flags & NAMESPACES != 0 {
+            // So answers a container.
+            Err(Errno(EPERM))
+        } else if flags & !OF_PROCESS == 0 {
+            self.start_process(arguments)
+        } else {
+            Err(Refused(format!("whose flags {flags:#x} are not simulated")))
+        }
+    }
+
+    fn start_thread(&self, arguments: [Argument; 6]) -> Result<usize> {
+        let real_id = self.tracee.call(SYS_clone, &arguments.map(|it| it.0))?;
+        let mut tracee = Tracee::new(self.tracee.process, real_id as pid_t)?;
+        tracee.registers.rip = self.tracee.registers.rip;
+        tracee.store();
+
+        let [parent_word, child_word, join_word] = words(arguments);
+        Self::spawn(&*self.os, &self.process, tracee, &[parent_word, child_word], join_word)
+    }
+
+    fn start_process(&self, arguments: [Argument; 6]) -> Result<usize> {
+        let os = self.os.fork()?;
+        let no_room =
+            |_| Refused("but the real machine has no room for another process".to_owned());
+        let (child, tracee) = self.copy_process(arguments).map_err(no_room)?;
+
+        let signals = lock(&self.process.signals).of_child();
+        let process = Process::new(&self.process.tree, child, signals, &*os);
+        let [parent_word, child_word, join_word] = words(arguments);
+        let id = Self::spawn(&*os, &process, tracee, &[child_word], join_word).map_err(no_room)?;
+        drop(process);
+        _ = self.tracee.write(parent_word, &[id as u32]);
+
+        if arguments[0].int() & CLONE_VFORK == 0 {
+            self.os.yield_now();
+        } else {
+            self.os.wait_for_exec(id as u32);
+        }
+        Ok(id)
+    }
+
+    /// Makes the real process, and leaves it where the call returns.
+    fn copy_process(
+        &self,
+        [flags, stack, _, _, locals, _]: [Argument; 6],
+    ) -> Result<(Child, Tracee)> {
+        let real_flags = flags.int() & (CLONE_VM | CLONE_SETTLS) | CLONE_PARENT;
+        let id = self.tracee.call(SYS_clone, &[real_flags as usize, stack.0, 0, 0, locals.0])?;
+        let child = Child::new(id as pid_t);
+        let mut tracee = Tracee::new(child.id(), child.id())?;
+
+        // A wait for its threads names its group. Timers are not inherited.
+        tracee.call(SYS_setsid, &[])?;
+        launch::start_ticks(&tracee)?;
+
+        let user_regs_struct { rsp, fs_base, .. } = tracee.registers;
+        tracee.registers = user_regs_struct { rax: 0, rsp, fs_base, ..self.tracee.registers };
+        tracee.store();
+        Ok((child, tracee))
+    }
+}
+
+/// Where the parent and the child want the new number, and the word that its end clears. Each is 0 if it is not wanted.
+fn words([flags, _, parent_word, child_word, ..]: [Argument; 6]) -> [usize; 3] {
+    [
+        (CLONE_PARENT_SETTID, parent_word),
+        (CLONE_CHILD_SETTID, child_word),
+        (CLONE_CHILD_CLEARTID, child_word),
+    ]
+    .map(|(flag, word)| if flags.int() & flag == 0 { 0 } else { word.0 })
+}
