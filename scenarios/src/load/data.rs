@@ -223,6 +223,8 @@ fn read_value(key: &str, settings: &mut Settings, files: &mut Files<'_>) -> Resu
     let (is_matrix, is_link) =
         (has_file("round_trip"), has_file("latency") && ["network", "link"].contains(&key));
     let takes_loss = !fields.contains_key("loss");
+    let lists_machines =
+        fields.get("machine").is_some_and(|it| matches!(it.settings.value, Value::List(_)));
     let mut loss = None;
     for (key, Field { key: origin, settings }) in fields.iter_mut() {
         match key.as_str() {
@@ -233,6 +235,8 @@ fn read_value(key: &str, settings: &mut Settings, files: &mut Files<'_>) -> Resu
                     settings: settings_at(&share, settings.origin),
                 });
             }
+            // The names in these are the user's, and their paths are for the programs.
+            "machine" | "client" | "vars" if lists_machines => {}
             // Those of a profile are read once it is applied.
             "answers" | "ballots" | "operations" | "topology" => {}
             _ => read_value(key, settings, files)?,
