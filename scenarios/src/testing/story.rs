@@ -23,6 +23,9 @@ const FILE_CALLS: [&str; 7] =
     [WRITES, "renames", "has synced", "creates", "removes", "sets the length", "cannot open"];
 const WIDEST: usize = 160;
 
+/// The lines that tell what a fault has done. No story leaves them out.
+const EFFECTS: [&str; 4] = [LOSES, "gets SIG", "died of SIGKILL", "ends: "];
+
 /// Of the losses of one crash, so many get a line each. One more line, which may be wider, names the files of the others.
 const MOST_LOSSES: usize = 3;
 const WIDEST_LOSS: usize = 600;
@@ -195,7 +198,8 @@ fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
         match place {
             Place::Shown => {
                 let widest = if logged(step, LOSES).is_some() { WIDEST_LOSS } else { WIDEST };
-                lines.push(clipped(line(step, nodes, &style.names), widest));
+                let actor = without_actor(&step.what).1.map_or(0, str::len);
+                lines.push(clipped(line(step, nodes, &style.names), widest + actor));
                 is_in_gap = false;
             }
             Place::Gap if !is_in_gap => {
@@ -273,7 +277,8 @@ fn places(steps: &[Step]) -> Vec<Place> {
     }
 
     for at in shown(&places).into_iter().skip(MOST_LINES / 2).rev().skip(MOST_LINES / 2) {
-        if steps[at].kind != StepKind::Fault && logged(&steps[at], LOSES).is_none() {
+        let is_effect = EFFECTS.iter().any(|start| logged(&steps[at], start).is_some());
+        if steps[at].kind != StepKind::Fault && !is_effect {
             places[at] = Place::Gap;
         }
     }

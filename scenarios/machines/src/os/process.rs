@@ -15,7 +15,7 @@ use crate::lock;
 pub(super) const INIT: u32 = 1;
 
 /// A story shortens a longer name.
-const LONGEST_NAME: usize = 40;
+const LONGEST_NAME: usize = 32;
 
 pub(super) struct Process {
     pub(super) id: u32,
@@ -123,7 +123,10 @@ impl Process {
         let title = self.title();
         let program = title.split(' ').next().unwrap_or_default();
         let folder = program.rfind('/').map_or(0, |slash| slash + 1);
-        let name = String::from_iter(title[folder..].chars().take(LONGEST_NAME));
-        format!("{} {}", self.id, name.trim_end())
+        let mut name = String::from_iter(title[folder..].chars().take(LONGEST_NAME + 1));
+        if name.chars().count() > LONGEST_NAME {
+            name.truncate(name.rfind(' ').unwrap_or(name.len()));
+        }
+        format!("{} {name}", self.id)
     }
 }
