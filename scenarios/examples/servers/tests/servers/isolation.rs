@@ -81,6 +81,29 @@ fn no_listener_file_or_process_is_reached() {
 }
 
 #[test]
+fn a_daemon_that_forks_twice_reaches_nothing_and_ends_with_its_test() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    listener.set_nonblocking(true).unwrap();
+    let (path, mark) = (folder().join("written"), format!("daemon-{}", std::process::id()));
+    let daemon = format!(
+        "'{}' reach {} '{}' {}; sleep 99",
+        env!("CARGO_BIN_EXE_cases"),
+        listener.local_addr().unwrap(),
+        path.display(),
+        std::process::id(),
+    );
+    let script = format!("(setsid sh -c \"{daemon}; :\" --mark {mark} &) & sleep 99");
+
+    let own = mark.clone();
+    let test = alone(crate::processes::shell(&script)).always("panics", move |lines: &[Line]| {
+        panic!("{} running: {}", marked(&own), lines[0].text)
+    });
+    fails(test, &["1 running: connected false, written true, killed false"]);
+    assert_eq!(listener.accept().unwrap_err().kind(), ErrorKind::WouldBlock);
+    assert_eq!((path.exists(), marked(&mark)), (false, 0));
+}
+
+#[test]
 fn no_process_outlives_a_panic_or_a_blocked_test() {
     let mark = format!("failing-{}", std::process::id());
     let test = || alone(store().args(["--mark", &mark]));

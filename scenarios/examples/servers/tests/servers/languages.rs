@@ -81,8 +81,19 @@ fn a_server_in_python_is_judged_rightly() {
 #[test]
 #[ignore = "long: needs Python"]
 fn signals_and_descriptors_behave_as_on_linux() {
-    let real = run(Command::new(python()).arg("languages/linux.py"));
-    let simulated = output(alone(Program::new(python()).arg("languages/linux.py")).runs(1));
+    prints_as_on_linux("languages/linux.py");
+}
+
+#[test]
+#[ignore = "long: needs Python"]
+fn processes_act_as_on_linux() {
+    prints_as_on_linux("languages/processes.py");
+}
+
+#[track_caller]
+fn prints_as_on_linux(probe: &str) {
+    let real = run(Command::new(python()).arg(probe));
+    let simulated = output(alone(Program::new(python()).arg(probe)).runs(1));
     for (node, linux) in simulated.iter().zip(real.lines()) {
         assert_eq!(node, linux.trim_end());
     }

@@ -7,6 +7,7 @@ mod etcd;
 mod isolation;
 mod languages;
 mod packaged;
+mod processes;
 mod rust;
 
 use std::path::{Path, PathBuf};

@@ -56,6 +56,16 @@ fn nginx_serves_with_its_packaged_configuration() {
 }
 
 #[test]
+#[ignore = "long: needs nginx"]
+fn nginx_serves_with_its_workers() {
+    let server = Program::new("/usr/sbin/nginx")
+        .args(["-g", "daemon off;"])
+        .directory("/var/www/html")
+        .file("/var/www/html/index.html", "the page");
+    serves(Test::new().program("web", server), get_page);
+}
+
+#[test]
 #[ignore = "long: needs HAProxy and nginx"]
 fn haproxy_passes_requests_on() {
     let configuration = "defaults\n mode http\n timeout connect 1s\n timeout client 1s\n timeout server 1s\n\
