@@ -354,3 +354,93 @@ fn the_file_of_nats_passes_and_loses_messages_in_a_power_failure() {
     desk.says("test cluster.toml --seeds 0..2", 0, "PASS");
     desk.says(commands[1].trim_start_matches("synod "), 10, "acknowledged writes");
 }
+
+/// Its client keeps the values in a file of its own machine. `vars.add` and `vars.read` are its scripts.
+const COMMANDS: &str = r#"start_up = "10ms"
+[vars]
+read = "cat all"
+[[machine]]
+name = "db"
+command = ["/bin/sh", "-c", "while :; do sleep 60; echo lost; done"]
+[client]
+count = 1
+workload = "set"
+commands.add = ["/bin/sh", "-c", "echo {{value}} >>all"]
+commands.read = ["/bin/sh", "-c", "{{read}}"]
+"#;
+
+#[test]
+fn a_client_can_be_a_command_for_each_operation() {
+    let desk = desk_with("machines-commands", COMMANDS);
+    let sweep = "sweep cluster.toml --seeds 0..1 --verify=0% --no-figures rate=2/s";
+    desk.says(sweep, 0, "PASS");
+    desk.says(&format!("{sweep} vars.read=true"), 10, "FAIL");
+    desk.says(&format!("{sweep} vars.read=pwd"), 70, "It must print whole numbers");
+    desk.says(&format!("{sweep} vars.read=false"), 11, "its command exited with status 1");
+
+    for (right, wrong, words) in [
+        ("echo {{value}}", "echo 1", "it lacks {{value}}"),
+        ("commands.add", "commands.write", "its operations are `add`, `read`"),
+        ("\"set\"", "\"append\"", "need a program"),
+    ] {
+        desk.put("cluster.toml", COMMANDS.replace(right, wrong));
+        desk.says("test cluster.toml", 3, words);
+    }
+}
+
+#[test]
+fn a_command_that_hangs_is_killed_and_may_have_had_an_effect() {
+    let desk = desk_with("machines-hanging", &COMMANDS.replace(">>all", ">>all; sleep 9"));
+    let words = "perhaps with an effect: its command was killed after the `timescale` of 1s";
+    desk.says("trace cluster.toml --seed 0 rate=1/s patience=2s", 0, words);
+}
+
+#[test]
+fn a_kill_hits_one_process_and_a_deploy_stops_each_machine() {
+    let desk = desk_with("machines-signals", COMMANDS.split("[client]").next().unwrap());
+    desk.put("cluster.toml", desk.text("cluster.toml").replace("read = \"cat all\"", ""));
+    let sweep = "sweep cluster.toml --seeds 0..1 --no-figures kill=db for=1s";
+    desk.says(&format!("{sweep} kill_process=^sleep sometimes=[\"lost\"]"), 0, "PASS");
+    desk.says(&format!("{sweep} sometimes=[\"lost\"]"), 20, "no run satisfied");
+    desk.says(&format!("{sweep} kill_process=absent"), 20, "kill_process \"absent\"");
+
+    desk.says("trace cluster.toml --seed 0 deploy=all down=1s", 0, "db ends: it died of SIGTERM");
+}
+
+#[test]
+#[ignore = "long: needs PostgreSQL 15 and psycopg2"]
+fn postgresql_keeps_its_commits_unless_they_are_asynchronous() {
+    let desk = Desk::new("machines-postgres-commits");
+    copy(&desk, "postgres", &["cluster.toml", "client.py"]);
+    desk.says("test cluster.toml --seeds 0..8", 0, "PASS");
+
+    let sweep = "sweep cluster.toml --seeds 0..2 --no-figures --verify=0%";
+    desk.says(&format!("{sweep} kill=db for=1s kill_process=checkpointer"), 0, "PASS");
+    desk.says(&format!("{sweep} crash=db for=1s vars.synchronous_commit=off"), 10, "lost");
+}
+
+#[test]
+#[ignore = "long: needs PostgreSQL 15 and psycopg2"]
+fn postgresql_keeps_the_level_of_isolation_that_it_is_set_to() {
+    let desk = Desk::new("machines-postgres-isolation");
+    copy(&desk, "postgres", &["cluster.toml", "client.py"]);
+    let sweep = "sweep cluster.toml --seeds 0..2 --no-figures --verify=0% rate=60/s";
+    desk.says(sweep, 0, "PASS");
+
+    desk.put(
+        "cluster.toml",
+        desk.text("cluster.toml").replacen("\"serializable", "\"read committed", 1),
+    );
+    desk.says(&format!("{sweep} client.isolation=read-committed"), 0, "PASS");
+    desk.says(sweep, 10, "isolation");
+}
+
+#[test]
+#[ignore = "long: needs Redis and redis-py"]
+fn redis_with_sentinels_loses_writes_in_a_partition() {
+    let desk = Desk::new("machines-redis");
+    copy(&desk, "redis", &["cluster.toml", "client.py", "start.sh"]);
+    let sweep = "sweep cluster.toml --seeds 0..2 --no-figures";
+    desk.says(sweep, 0, "PASS");
+    desk.says(&format!("{sweep} partition=db0 for=8s --verify=0%"), 10, "lost");
+}
