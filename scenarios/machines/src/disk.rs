@@ -120,6 +120,8 @@ pub(crate) struct Disk {
     pub(crate) link_targets: BTreeMap<Inode, PathBuf>,
     mirrors: BTreeMap<Inode, mirrors::Mirror>,
     pub(crate) boots: u64,
+    /// Whether it is a copy that still lacks the files of its own host, such as `/etc/hostname`.
+    pub(crate) is_of_other_host: bool,
     at_boot: Image,
     log: Vec<Change>,
     /// For each dirty file, the place of its first unsynced change.
@@ -156,6 +158,7 @@ impl Disk {
             link_targets: BTreeMap::new(),
             mirrors: BTreeMap::new(),
             boots: 0,
+            is_of_other_host: false,
             at_boot: Image::default(),
             log: Vec::new(),
             dirty: BTreeMap::new(),

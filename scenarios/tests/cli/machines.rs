@@ -115,6 +115,20 @@ fn a_prepared_disk_is_there_at_the_first_boot() {
 }
 
 #[test]
+fn a_copied_disk_has_the_prepared_files_and_those_of_its_own_host() {
+    let original = JOB.replace("cat note\"", "true\"\nprepare = \"/usr/bin/sort -o copy note\"");
+    let copy = JOB.replace("\"job\"", "\"twin\"\ncopy_of = \"job\"");
+    let text = original + &copy.replace("cat note", "cat copy note /etc/hostname");
+    let desk = desk_with("machines-copy", &text);
+    for line in ["<b>I am job</b>", "<b>I am twin</b>", "twin"] {
+        desk.says("trace cluster.toml --seed 0 --all", 0, &format!("prints: {line}"));
+    }
+
+    desk.put("cluster.toml", text.replace("copy_of = \"job", "copy_of = \"twin"));
+    desk.says("test cluster.toml", 3, "has a `prepare`: \"job\"");
+}
+
+#[test]
 fn commands_that_would_mislead_refuse_real_programs() {
     let desk = desk_with("machines-refused", CLUSTER);
     desk.says("curve cluster.toml", 2, "omputing takes no time");

@@ -133,6 +133,9 @@ pub(super) struct Group {
     pub(super) command: Command,
     /// What runs once and without faults, to prepare the disk.
     pub(super) prepare: Option<Command>,
+    /// Earlier host whose prepared disk each of these machines begins with.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) copy_of: Option<String>,
     /// User of both commands; by default root.
     pub(super) user: Option<String>,
     /// Variables of the environment. None is inherited.

@@ -28,6 +28,8 @@ pub(super) struct Host {
     pub(super) name: String,
     pub(super) program: Program,
     pub(super) prepare: Option<Program>,
+    /// The earlier host on whose prepared disk `prepare` runs.
+    pub(super) copy_of: Option<NodeId>,
     pub(super) may_exit: bool,
 }
 
@@ -71,7 +73,7 @@ impl Cluster {
         match keys.kill_process.as_deref().map(Regex::new).transpose() {
             Ok(pattern) => cluster.kill_process = pattern,
             Err(error) => {
-                cluster.refuse("kill_process", format!("this is no regular expression: {error}"))
+                cluster.refuse("kill_process", format!("this is no regular expression: {error}"));
             }
         }
         cluster
@@ -148,6 +150,10 @@ impl Cluster {
 
         let asks = self.keys.client.as_ref().and_then(|client| client.asks.as_deref());
         let is_asked = asks.map_or(self.keys.machine.len() == 1, |name| name == group.name);
+        let copy_of = group.copy_of.as_ref().and_then(|name| self.prepared_host(name, path));
+        // A command that does nothing still puts the machine's own files on a copied disk.
+        let nothing = copy_of.map(|_| Command::Line("/bin/sh -c :".to_owned()));
+
         for index in 0..count {
             let name = match group.count {
                 Some(_) => format!("{}{index}", group.name),
@@ -163,11 +169,31 @@ impl Cluster {
                 self.furnish(program, group, &values, path)
             };
             let program = program_of("command", &group.command);
-            let prepare = group.prepare.as_ref().map(|command| program_of("prepare", command));
+            let prepare = group.prepare.as_ref().or(nothing.as_ref());
+            let prepare = prepare.map(|command| program_of("prepare", command));
 
             self.asked.extend(is_asked.then_some(NodeId(self.hosts.len() as u32)));
-            self.hosts.push(Host { name, program, prepare, may_exit: group.may_exit });
+            self.hosts.push(Host { name, program, prepare, copy_of, may_exit: group.may_exit });
         }
+    }
+
+    /// Only an earlier host can be copied, so that copies form no cycle.
+    fn prepared_host(&mut self, name: &str, path: &str) -> Option<NodeId> {
+        let mut choices = Vec::new();
+        for (node, host) in self.hosts.iter().enumerate() {
+            if host.prepare.is_some() && host.name == name {
+                return Some(NodeId(node as u32));
+            }
+            choices.extend(host.prepare.is_some().then(|| format!("{:?}", host.name)));
+        }
+
+        let mut reason =
+            "name a host that stands earlier in the file and has a `prepare`".to_owned();
+        if !choices.is_empty() {
+            reason += &format!(": {}", choices.join(" or "));
+        }
+        self.refuse(&format!("{path}.copy_of"), reason);
+        None
     }
 
     /// Why the next host cannot have this name.

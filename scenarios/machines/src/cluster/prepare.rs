@@ -23,6 +23,8 @@ const LONGEST: u64 = 60;
 const STEP: Duration = Duration::from_micros(10);
 
 pub(crate) struct Prepared {
+    /// The digest of all that it was made from.
+    key: u64,
     pub(crate) disk: Snapshot,
     pub(super) real_files: BTreeSet<String>,
 }
@@ -36,27 +38,42 @@ impl Cluster {
         let host = &self.hosts[node.index()];
         let (program, system) = (host.prepare.as_ref()?, Arc::new(self.system()));
 
+        let original = match host.copy_of.and_then(|other| self.prepared(other)).transpose() {
+            Ok(original) => original,
+            Err(reason) => return Some(Err(reason)),
+        };
+
         let inputs =
             (format!("{program:?}"), system.hosts_file(), &system.directory, &system.declined);
-        let key = Digest::of(&(inputs, node, system.date, system.timescale()));
+        let original_key = original.as_ref().map(|it| it.key);
+        let key = Digest::of(&(inputs, node, system.date, system.timescale(), original_key));
         let known = Arc::clone(lock(&KNOWN).entry(key).or_default());
         let outcome = known.get_or_init(|| {
-            let disk = system.enter(|| execute(program, node));
+            let disk = system.enter(|| execute(program, node, original.as_deref()));
             let disk = disk.map_err(|reason| format!("`prepare` of {} {reason}", host.name))?;
-            Ok(Arc::new(Prepared { disk, real_files: system.seen().real_files.names() }))
+            Ok(Arc::new(Prepared { key, disk, real_files: system.seen().real_files.names() }))
         });
         Some(outcome.clone())
     }
 }
 
 /// Takes the place of the kernel for one machine.
-fn execute(program: &Program, node: NodeId) -> Result<Snapshot, String> {
+fn execute(
+    program: &Program,
+    node: NodeId,
+    original: Option<&Prepared>,
+) -> Result<Snapshot, String> {
     let system = System::current();
     let limit = system.timescale() * LONGEST;
     // So no file is newer than the start of a run.
     let date = system.dated(START).as_nanos().saturating_sub(limit.as_nanos());
 
     let machine = Machine::new(Config::of_programs(), node, Digest::of(&node));
+    if let Some(original) = original {
+        let disk = &mut machine.lock().disk;
+        disk.restore(&original.disk);
+        disk.is_of_other_host = true;
+    }
     let mut process = runtime::execute(&machine, program)?;
     let (mut now, mut passed) = (Time::ZERO, Duration::ZERO);
     let (mut packets, mut syncing) = (Vec::<Packet>::new(), Vec::new());

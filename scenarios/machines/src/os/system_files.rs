@@ -227,7 +227,7 @@ impl Thread {
         );
         match path.as_str() {
             "/proc" => {
-                names.extend(lock(&self.tree.processes).keys().map(|id| id.to_string().into()))
+                names.extend(lock(&self.tree.processes).keys().map(|id| id.to_string().into()));
             }
             SELF => names.extend(["cwd", "exe", "fd"].map(OsString::from)),
             _ => {}

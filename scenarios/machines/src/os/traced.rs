@@ -111,7 +111,8 @@ fn prepare(kernel: &Thread, program: &Program, stdin: Kind) -> Result {
     kernel.add(Kind::Output(1), O_WRONLY)?;
 
     let machine = kernel.machine();
-    if machine.lock().disk.image.hides(Path::new(HOSTS)) {
+    let is_copy = std::mem::take(&mut machine.lock().disk.is_of_other_host);
+    if !is_copy && machine.lock().disk.image.hides(Path::new(HOSTS)) {
         return Ok(());
     }
 

@@ -35,16 +35,12 @@ impl Hosted {
         match timer {
             Timer::Setup => driver.add_setup(),
             Timer::LastRound => driver.continue_last_round(&mut self.operations, ctx),
-            Timer::Answer if driver.has_commands() => {
-                if Self::has_process(ctx) {
-                    let time = self.machine.system().timescale();
-                    self.end_command(
-                        Some(&format!("was killed after the `timescale` of {time}")),
-                        ctx,
-                    );
-                }
+            Timer::Answer if driver.has_commands() && Self::has_process(ctx) => {
+                let time = self.machine.system().timescale();
+                let failure = format!("was killed after the `timescale` of {time}");
+                self.end_command(Some(&failure), ctx);
             }
-            Timer::Answer => {
+            Timer::Answer if !driver.has_commands() => {
                 if let Some(sentence) = driver.silence() {
                     self.step(ctx, Input::Halt(&sentence));
                 }
