@@ -4,6 +4,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::time::Duration;
 
+use crate::cluster::Variables;
+
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("x-hosted" = true))]
@@ -51,6 +53,10 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(crate) deploy_stops: Option<bool>,
+    /// What a `deploy` has set, in a file of machines.
+    #[serde(skip_serializing_if = "Variables::is_empty")]
+    #[schemars(skip)]
+    pub(crate) vars: Variables,
     /// Whether some node executes a program.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -92,6 +98,7 @@ impl Default for Config {
             may_exit: None,
             grace: None,
             deploy_stops: None,
+            vars: Variables::new(),
             programs: None,
         }
     }

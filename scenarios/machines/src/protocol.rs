@@ -289,7 +289,12 @@ impl Protocol for Hosted {
         Contract { promise: Promise(names), safety: any, liveness: any }
     }
 
-    fn config_errors(_: &Config, cluster: Cluster) -> Vec<ConfigError> {
+    fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
+        if !config.vars.is_empty() && System::current().cluster.is_none() {
+            let reason = "only a file of machines has variables".to_owned();
+            return vec![ConfigError { path: "vars".to_owned(), reason, runnable: false }];
+        }
+
         let nodes = System::current().nodes.len();
         let reason = format!("the test has {nodes} nodes; `Test::nodes` sets their number");
         Vec::from_iter((cluster.n as usize != nodes).then(|| ConfigError {

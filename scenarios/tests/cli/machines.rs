@@ -129,6 +129,37 @@ fn a_copied_disk_has_the_prepared_files_and_those_of_its_own_host() {
 }
 
 #[test]
+fn a_deploy_can_start_another_version_on_the_same_disk() {
+    let text = r#"[vars]
+version = 1
+[[machine]]
+name = "db"
+command = ["/bin/sh", "-c", "echo {{version}} >>boots; echo boots $(cat boots); exec sleep 99"]
+[[fault]]
+kind = "deploy"
+down = "1s"
+at = "1s"
+set = { vars.version = 2 }
+"#;
+    for key in ["vars.version", "\"vars.version\""] {
+        let desk = desk_with("machines-upgrade", &text.replace("vars.version", key));
+        desk.says("trace cluster.toml --seed 0", 0, "db prints: boots 1 2");
+    }
+
+    for (right, wrong, words) in [
+        ("vars.version", "vars.verison", "would change nothing"),
+        ("vars.version", "tearing", "sets only variables"),
+        ("[[fault]]", "files.conf = \"{{version}}\"\n[[fault]]", "leaves the disk as it is"),
+    ] {
+        desk_with("machines-upgrade", &text.replace(right, wrong)).says(
+            "test cluster.toml",
+            3,
+            words,
+        );
+    }
+}
+
+#[test]
 fn commands_that_would_mislead_refuse_real_programs() {
     let desk = desk_with("machines-refused", CLUSTER);
     desk.says("curve cluster.toml", 2, "omputing takes no time");
@@ -419,6 +450,9 @@ fn a_kill_hits_one_process_and_a_deploy_stops_each_machine() {
     desk.says(&format!("{sweep} kill_process=absent"), 20, "kill_process \"absent\"");
 
     desk.says("trace cluster.toml --seed 0 deploy=all down=1s", 0, "db ends: it died of SIGTERM");
+    let screen =
+        desk.says("sweep cluster.toml --seeds 0..1 --no-figures stop=db for=1s", 0, "PASS");
+    assert!(!screen.out.contains("acts as kill"), "{}", screen.out);
 }
 
 #[test]

@@ -356,6 +356,10 @@ impl Cluster {
         self.hosts.get(node.index()).map(|host| host.name.as_str())
     }
 
+    pub(crate) fn program_of(&self, node: NodeId) -> &Program {
+        &self.hosts[node.index()].program
+    }
+
     pub(crate) fn client_programs(&self) -> &[Program] {
         &self.clients
     }

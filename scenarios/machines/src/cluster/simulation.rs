@@ -104,11 +104,13 @@ fn settings(json: &Json) -> Settings {
 fn build(
     protocol: &Settings,
     workload: &Settings,
-    setup: Setup,
+    mut setup: Setup,
 ) -> Result<Box<dyn Simulation>, SettingsError> {
     let keys: Keys = protocol.read().map_err(|error| error.under("protocol"))?;
     let clients = workload.get("clients").and_then(|count| count.read().ok()).unwrap_or(1);
-    let cluster = Arc::new(Cluster::new(&keys, clients));
+    let mut cluster = Cluster::new(&keys, clients);
+    let upgrades = cluster.upgrades(&mut setup.faults);
+    let cluster = Arc::new(cluster);
 
     let may_exit = cluster.hosts.iter().enumerate().filter(|(_, host)| host.may_exit);
     let config = json!({
@@ -128,6 +130,7 @@ fn build(
     Ok(Box::new(Machines {
         inner,
         cluster,
+        upgrades,
         last_evidence: Mutex::default(),
         files_read: Mutex::default(),
     }))
@@ -136,6 +139,7 @@ fn build(
 struct Machines {
     inner: Box<dyn Simulation>,
     cluster: Arc<Cluster>,
+    upgrades: Vec<Cluster>,
     last_evidence: Mutex<Evidence>,
     files_read: Mutex<BTreeSet<String>>,
 }
@@ -292,6 +296,10 @@ impl Programs for Machines {
                 runtime::check(program).map_err(|reason| format!("{} {reason}", host.name))?;
             }
         }
+        for host in self.upgrades.iter().flat_map(|upgrade| &upgrade.hosts) {
+            runtime::check(&host.program)
+                .map_err(|reason| format!("after the `deploy`, {} {reason}", host.name))?;
+        }
         let commands = self.cluster.commands.first().into_iter().flat_map(BTreeMap::values);
         for program in self.cluster.clients.first().into_iter().chain(commands) {
             runtime::check(program).map_err(|reason| format!("the client {reason}"))?;
@@ -379,6 +387,10 @@ impl Simulation for Machines {
 
     fn is_repeatable(&self) -> bool {
         IS_ADMITTED.load(Relaxed)
+    }
+
+    fn hands_over(&self) -> bool {
+        true
     }
 
     fn slowness(&self) -> u64 {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 /// A text, or a number or a truth value that stands for its text.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(untagged)]
-pub(super) enum Scalar {
+pub(crate) enum Scalar {
     Text(String),
     Integer(i64),
     Float(f64),
@@ -44,6 +44,10 @@ impl<'de> Deserialize<'de> for Scalar {
 
             fn visit_i64<E: Error>(self, number: i64) -> Result<Scalar, E> {
                 Ok(Scalar::Integer(number))
+            }
+
+            fn visit_u64<E: Error>(self, number: u64) -> Result<Scalar, E> {
+                Ok(number.try_into().map_or(Scalar::Text(number.to_string()), Scalar::Integer))
             }
 
             fn visit_f64<E: Error>(self, number: f64) -> Result<Scalar, E> {

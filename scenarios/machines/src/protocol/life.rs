@@ -19,8 +19,19 @@ use crate::system::{Node, System};
 impl Hosted {
     pub(super) fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
         // A client that is a command starts with each operation.
-        if !self.driver.as_ref().is_some_and(Driver::has_commands) {
-            self.start(System::current().program_of(ctx.me()), ctx);
+        if self.driver.as_ref().is_some_and(Driver::has_commands) {
+            return;
+        }
+
+        let (system, deployed) = (System::current(), &ctx.config().vars);
+        match system.cluster.as_ref().filter(|_| !deployed.is_empty()) {
+            Some(cluster) => {
+                let upgrade = cluster.with_variables(deployed);
+                let words = deployed.iter().map(|(name, value)| format!("vars.{name}={value}"));
+                ctx.log(format!("starts with {}", Vec::from_iter(words).join(" ")));
+                self.start(Some(upgrade.program_of(ctx.me())), ctx);
+            }
+            None => self.start(system.program_of(ctx.me()), ctx),
         }
     }
 

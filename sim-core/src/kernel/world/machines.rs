@@ -58,8 +58,12 @@ impl World<'_> {
     /// Ends a fault at those of these nodes that have it.
     pub(super) fn end_machine_fault(&mut self, active: usize, nodes: &NodeSet) {
         let Some(fault) = self.machine_fault(active) else { return };
+        let strike = self.nemesis.active_faults[active].strike;
         for node in nodes.iter() {
             if self.nemesis.active_faults[active].held.remove(node) {
+                if matches!(self.nemesis.spec(strike).fault, Fault::Deploy { .. }) {
+                    self.protocol.deploy(instance_of(node), strike.fault);
+                }
                 self.tell_machine(node, MachineEvent::Ends(fault));
             }
         }

@@ -1,0 +1,84 @@
+//! A `deploy` that sets variables, so that each machine comes back with another command or environment.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value as Json, json};
+use sim_core::fault::{Fault, FaultSpec};
+use sim_core::settings::ConfigError;
+
+use super::Cluster;
+use super::words::Scalar;
+
+pub(crate) type Variables = BTreeMap<String, Scalar>;
+
+/// Takes `vars = { version = 2 }`, and `"vars.version" = 2`.
+fn variables(set: &Json) -> Result<Variables, String> {
+    let mut all = Map::new();
+    for (key, value) in set.as_object().into_iter().flatten() {
+        match (key.strip_prefix("vars."), value) {
+            (Some(name), _) => _ = all.insert(name.to_owned(), value.clone()),
+            (None, Json::Object(inner)) if key == "vars" => all.extend(inner.clone()),
+            (None, _) => {
+                return Err(format!(
+                    "a `deploy` of machines sets only variables, such as vars.version, and not `{key}`"
+                ));
+            }
+        }
+    }
+    serde_json::from_value(Json::Object(all)).map_err(|error| error.to_string())
+}
+
+impl Cluster {
+    /// The same cluster with other values of some variables.
+    pub(crate) fn with_variables(&self, variables: &Variables) -> Self {
+        let mut keys = self.keys.clone();
+        keys.vars.extend(variables.clone());
+        Self::new(&keys, 1)
+    }
+
+    /// Returns what each `deploy` makes of the cluster, and leaves its `set` in the form that the kernel reads.
+    pub(super) fn upgrades(&mut self, faults: &mut [FaultSpec]) -> Vec<Self> {
+        let mut upgrades = Vec::new();
+        for (place, spec) in faults.iter_mut().enumerate() {
+            let Fault::Deploy { set, .. } = &mut spec.fault else { continue };
+            match variables(set).and_then(|all| Ok((self.upgrade(&all)?, all))) {
+                Ok((_, all)) if all.is_empty() => {}
+                Ok((upgrade, all)) => {
+                    *set = json!({ "vars": all });
+                    upgrades.push(upgrade);
+                }
+                Err(reason) if self.errors.is_empty() => {
+                    let path = format!("fault[{place}].set");
+                    self.errors.push(ConfigError { path, reason, runnable: false });
+                }
+                Err(_) => {}
+            }
+        }
+        upgrades
+    }
+
+    /// A variable that the restart would not see must not pass for an upgrade.
+    fn upgrade(&self, variables: &Variables) -> Result<Self, String> {
+        let groups = &self.keys.machine;
+        let at_boot = json!(Vec::from_iter(groups.iter().map(|it| (&it.command, &it.env))));
+        let on_disk = json!(Vec::from_iter(groups.iter().map(|it| (&it.files, &it.directories))));
+
+        for name in variables.keys() {
+            let placeholder = format!("{{{{{name}}}}}");
+            if on_disk.to_string().contains(&placeholder) {
+                return Err(format!(
+                    "a `deploy` leaves the disk as it is, but a file has `{placeholder}`. \
+                     List both files, and let the variable choose one in the `command`"
+                ));
+            }
+            if !at_boot.to_string().contains(&placeholder) {
+                return Err(format!(
+                    "no `command` or `env` of a machine has `{placeholder}`, so it would change nothing"
+                ));
+            }
+        }
+
+        let upgrade = self.with_variables(variables);
+        upgrade.errors.first().map(|error| error.reason.clone()).map_or(Ok(upgrade), Err)
+    }
+}
