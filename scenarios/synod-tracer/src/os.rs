@@ -331,6 +331,8 @@ pub trait Programs {
     fn duplicate_as(&self, fd: Fd, new: Fd) -> Result;
     /// Sets the working directory.
     fn change_directory(&self, at: At<'_>) -> Result;
+    /// Creates a named pipe. The mode has `S_IFIFO`.
+    fn make_fifo(&self, at: At<'_>, mode: u32) -> Result;
     /// The real, the effective and the saved number of its user, and those of its group.
     fn identity(&self) -> [[u32; 3]; 2];
     /// Replaces them.

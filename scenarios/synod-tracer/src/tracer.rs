@@ -20,6 +20,7 @@ mod children;
 mod alarms;
 mod segments;
 mod robust;
+mod inheritance;
 mod instructions;
 mod pages;
 mod spinning;

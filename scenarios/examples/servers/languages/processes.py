@@ -16,11 +16,13 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable
+from functools import partial
 
 LIBC = ctypes.CDLL(None, use_errno=True)
 LIBC.shmat.restype = ctypes.c_void_p
 PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER = 1, 36
 IPC_RMID, IPC_STAT = 0, 2
+PTHREAD_PRIO_NONE, PTHREAD_PRIO_INHERIT = 0, 1
 
 
 def say(*words: object) -> None:
@@ -34,10 +36,11 @@ def attempt(name: str, action: Callable[[], object]) -> None:
         say(name, errno.errorcode[error.errno or 0])
 
 
-def start(action: Callable[[], object]) -> int:
+def start(*actions: Callable[[], object]) -> int:
     child = os.fork()
     if child == 0:
-        action()
+        for action in actions:
+            action()
         os._exit(0)
     return child
 
@@ -55,7 +58,8 @@ def children() -> None:
     say("runs", os.waitpid(child, os.WNOHANG))
     os.kill(child, signal.SIGTERM)
     end = os.waitid(os.P_PID, child, os.WEXITED | os.WNOWAIT)
-    say("zombie", end and (end.si_pid == child, end.si_code, end.si_status), os.kill(child, 0), status(child))
+    os.kill(child, 0)
+    say("zombie", end and (end.si_pid == child, end.si_code, end.si_status), status(child))
     attempt("reaped", lambda: os.kill(child, 0))
 
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)
@@ -85,7 +89,7 @@ def orphans() -> None:
         time.sleep(9)
 
     LIBC.prctl(PR_SET_CHILD_SUBREAPER, 1)
-    status(start(lambda: (start(orphan), time.sleep(0.2))))
+    status(start(lambda: start(orphan), lambda: time.sleep(0.2)))
     say("orphan", status(-1))
 
 
@@ -113,7 +117,7 @@ print(signal.getsignal(signal.SIGUSR2), signal.pthread_sigmask(0, []), signal.si
         for name, text in [("text", "words"), ("loop", f"#!{folder}/loop"), ("script", "#!/bin/sh\nexit $1")]:
             with open(os.open(f"{folder}/{name}", os.O_CREAT | os.O_WRONLY), "w") as file:
                 file.write(text)
-            attempt(name, lambda: subprocess.run([f"{folder}/{name}", "5"], check=False).returncode)
+            attempt(name, partial(subprocess.call, [f"{folder}/{name}", "5"]))
 
 
 def locks() -> None:
@@ -158,7 +162,7 @@ def memory() -> None:
         buffer = ctypes.create_string_buffer(112)
         say("segment", LIBC.shmctl(segment, IPC_STAT, buffer), struct.unpack("48xQ32xQ16x", buffer))
 
-    status(start(lambda: (ctypes.memmove(address, b"shared", 6), describe())))
+    status(start(lambda: ctypes.memmove(address, b"shared", 6), describe))
     say(ctypes.string_at(address), LIBC.shmdt(address))
     describe()
     LIBC.shmctl(segment, IPC_RMID, None)
@@ -166,16 +170,31 @@ def memory() -> None:
 
     # A semaphore is a file in /dev/shm with a shared futex.
     semaphore = multiprocessing.get_context("fork").Semaphore(0)
-    child = start(lambda: (time.sleep(0.1), semaphore.release()))
+    child = start(lambda: time.sleep(0.1), semaphore.release)
     say("semaphore", semaphore.acquire(timeout=5), status(child))
 
+    for protocol in (PTHREAD_PRIO_NONE, PTHREAD_PRIO_INHERIT):
+        share_mutex(protocol)
+
+
+def share_mutex(protocol: int) -> None:
     mutex, settings = (ctypes.c_char * 64).from_buffer(mmap.mmap(-1, 64)), ctypes.create_string_buffer(8)
     LIBC.pthread_mutexattr_setpshared(settings, 1)
     LIBC.pthread_mutexattr_setrobust(settings, 1)
-    LIBC.pthread_mutex_init(mutex, settings)
-    child = start(lambda: (LIBC.pthread_mutex_lock(mutex), time.sleep(0.4), os.kill(os.getpid(), signal.SIGKILL)))
+    LIBC.pthread_mutexattr_setprotocol(settings, protocol)
+    say("mutex", LIBC.pthread_mutex_init(mutex, settings))
+    lock = partial(LIBC.pthread_mutex_lock, mutex)
+
+    child = start(lock, lambda: time.sleep(0.6), lambda: LIBC.pthread_mutex_unlock(mutex))
+    time.sleep(0.2)
+    deadline = struct.pack("qq", *divmod(time.time_ns() + 10**7, 10**9))
+    say("held", LIBC.pthread_mutex_trylock(mutex), LIBC.pthread_mutex_timedlock(mutex, deadline))
+    say("handed over", LIBC.pthread_mutex_lock(mutex), LIBC.pthread_mutex_unlock(mutex), status(child))
+
+    child = start(lock, lambda: time.sleep(0.4), lambda: os.kill(os.getpid(), signal.SIGKILL))
     time.sleep(0.2)
     say("robust", errno.errorcode[LIBC.pthread_mutex_lock(mutex)], status(child))
+    say("repaired", LIBC.pthread_mutex_consistent(mutex), LIBC.pthread_mutex_unlock(mutex))
 
 
 def sockets() -> None:
@@ -200,6 +219,36 @@ def sockets() -> None:
     say("peer", peer.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED) == child)
 
 
+def named_pipes() -> None:
+    with tempfile.TemporaryDirectory() as folder:
+        path = f"{folder}/pipe"
+        os.mkfifo(path, 0o640)
+        say(oct(os.stat(path).st_mode))
+        attempt("no reader", lambda: os.open(path, os.O_WRONLY | os.O_NONBLOCK))
+
+        reader, watch = os.open(path, os.O_RDONLY | os.O_NONBLOCK), select.poll()
+        watch.register(reader)
+        say("no writer", os.read(reader, 9), watch.poll(0))
+        for text in (b"first", b"second"):
+            writer = os.open(path, os.O_WRONLY)
+            attempt("empty", lambda: os.read(reader, 9))
+            os.write(writer, text)
+            os.close(writer)
+            say(watch.poll(0)[0][1], os.read(reader, 9), watch.poll(0)[0][1], os.read(reader, 9))
+
+        writer = os.open(path, os.O_WRONLY)
+        os.write(writer, b"unread")
+        os.close(reader)
+        attempt("reader has left", lambda: os.write(writer, b"more"))
+        os.close(writer)
+
+        child = start(lambda: time.sleep(0.1), lambda: os.write(os.open(path, os.O_WRONLY), b"awaited"))
+        with open(path, "rb") as pipe:
+            say(pipe.read(), status(child))
+        both = os.open(path, os.O_RDWR)
+        say(os.write(both, b"itself"), os.read(both, 9))
+
+
 # Each has a process of its own, so that it leaves nothing to the next.
-for probe in [children, groups, orphans, programs, locks, signals, memory, sockets]:
+for probe in [children, groups, orphans, programs, locks, signals, memory, sockets, named_pipes]:
     say(probe.__name__, status(start(probe)))

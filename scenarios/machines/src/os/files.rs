@@ -136,14 +136,14 @@ impl Thread {
     }
 
     /// Makes a name that has no contents: a symbolic link, or a socket.
-    pub(super) fn create_special(&self, at: At<'_>, kind: u32) -> Result<(PathBuf, Inode)> {
+    pub(super) fn create_special(&self, at: At<'_>, mode: u32) -> Result<(PathBuf, Inode)> {
         let path = self.in_turn(self.key_of_name(at)?)?;
         self.check_free(&path)?;
         self.machine().check_room(&path)?;
 
         let inode = self.machine().lock().disk.create(&path);
-        self.set_attributes_of_new(inode, 0o777);
-        self.set_attribute(inode, |own| own.kind = Some(kind));
+        self.set_attributes_of_new(inode, mode);
+        self.set_attribute(inode, |own| own.kind = Some(mode & S_IFMT));
         Ok((path, inode))
     }
 
@@ -282,6 +282,10 @@ impl Files for Thread {
             });
         }
         let entry = entry?;
+        if self.is_of_program() && flags & O_PATH == 0 && self.is_fifo(entry.inode()) {
+            return self.open_fifo(entry.inode(), flags);
+        }
+
         let real =
             matches!(entry, Entry::RealFile { .. }).then(|| self.open_real(&path)).transpose()?;
         let file = File {
@@ -560,7 +564,7 @@ impl Files for Thread {
         if target.as_os_str().is_empty() {
             return Err(Errno(ENOENT));
         }
-        let (path, inode) = self.create_special(at, S_IFLNK)?;
+        let (path, inode) = self.create_special(at, S_IFLNK | 0o777)?;
         self.machine().lock().disk.link_targets.insert(inode, target.to_owned());
         tell(|| format!("creates {} as a link to {}", shown(&path), target.display()));
         self.pay_for_change();

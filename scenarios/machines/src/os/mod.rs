@@ -16,6 +16,7 @@ mod epoll;
 mod counter;
 mod options;
 mod pipes;
+mod fifos;
 mod named;
 mod interfaces;
 mod socket;

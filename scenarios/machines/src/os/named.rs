@@ -117,7 +117,7 @@ impl Thread {
 
         let (place, own_name) = match path_in(name) {
             Some(at) => {
-                let made = self.create_special(at, S_IFSOCK);
+                let made = self.create_special(at, S_IFSOCK | 0o777);
                 let (path, inode) =
                     if made == Err(Errno(EEXIST)) { Err(Errno(EADDRINUSE)) } else { made }?;
                 tell(|| format!("creates the socket {}", shown(&path)));

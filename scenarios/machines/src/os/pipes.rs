@@ -10,6 +10,7 @@ use synod_tracer::Result;
 use synod_tracer::libc::*;
 
 use super::descriptors::Description;
+use super::fifos::Side;
 use super::named::Naming;
 use super::options::Options;
 use crate::lock;
@@ -25,7 +26,7 @@ type Enclosed = Vec<Arc<Description>>;
 
 /// One direction.
 #[derive(Default)]
-struct Buffer {
+pub(super) struct Buffer {
     bytes: VecDeque<u8>,
     /// The lengths of its datagrams.
     lengths: VecDeque<usize>,
@@ -36,7 +37,10 @@ struct Buffer {
     capacity: Option<usize>,
     /// Whether either end has closed it, or shut it down.
     has_ended: bool,
-    waiting: Vec<Waker>,
+    /// Only those of a named pipe are counted.
+    pub(super) readers: Side,
+    pub(super) writers: Side,
+    pub(super) waiting: Vec<Waker>,
 }
 
 impl Buffer {
@@ -48,6 +52,18 @@ impl Buffer {
         self.has_ended = true;
         wake(&mut self.waiting);
     }
+
+    /// Changes the sides of a named pipe that an end belongs to. It has ended only while one of them is empty.
+    fn count(&mut self, end: &End, change: impl Fn(&mut Side)) {
+        if end.incoming.is_some() {
+            change(&mut self.readers);
+        }
+        if end.outgoing.is_some() {
+            change(&mut self.writers);
+        }
+        self.has_ended = self.readers.open == 0 || self.writers.open == 0;
+        wake(&mut self.waiting);
+    }
 }
 
 pub(super) struct End {
@@ -57,6 +73,8 @@ pub(super) struct End {
     pub(super) socket_type: Option<i32>,
     pub(super) options: Mutex<Options>,
     pub(super) naming: Arc<Mutex<Naming>>,
+    /// For a named pipe, the writers that had come and gone before this end. It sees no hang-up of those.
+    past_writers: Option<usize>,
 }
 
 impl End {
@@ -68,7 +86,25 @@ impl End {
             socket_type,
             options: Mutex::default(),
             naming: Arc::default(),
+            past_writers: None,
         })
+    }
+
+    pub(super) fn of_fifo(buffer: &Arc<Mutex<Buffer>>, reads: bool, writes: bool) -> Self {
+        let writers = lock(buffer).writers;
+        let end = Self {
+            incoming: reads.then(|| Arc::clone(buffer)),
+            outgoing: writes.then(|| Arc::clone(buffer)),
+            socket_type: None,
+            options: Mutex::default(),
+            naming: Arc::default(),
+            past_writers: Some(writers.ever_opened - writers.open),
+        };
+        lock(buffer).count(&end, |side| {
+            side.open += 1;
+            side.ever_opened += 1;
+        });
+        end
     }
 
     const fn has_datagrams(&self) -> bool {
@@ -188,7 +224,8 @@ impl End {
         if let Some(mut buffer) = self.incoming.as_deref().map(lock) {
             let _ = wait::<()>(&mut buffer.waiting, cx);
             events |= if buffer.is_empty() { 0 } else { EPOLLIN };
-            has_ended[0] = buffer.has_ended;
+            has_ended[0] =
+                buffer.has_ended && self.past_writers != Some(buffer.writers.ever_opened);
         }
         if let Some(mut buffer) = self.outgoing.as_deref().map(lock) {
             let _ = wait::<()>(&mut buffer.waiting, cx);
@@ -210,6 +247,11 @@ impl End {
 
 impl Drop for End {
     fn drop(&mut self) {
-        self.shut_down(SHUT_RDWR);
+        match self.incoming.as_ref().or(self.outgoing.as_ref()) {
+            Some(buffer) if self.past_writers.is_some() => {
+                lock(buffer).count(self, |side| side.open -= 1);
+            }
+            _ => self.shut_down(SHUT_RDWR),
+        }
     }
 }

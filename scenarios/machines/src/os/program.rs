@@ -12,6 +12,8 @@ use synod_tracer::{At, Clock, Descriptors as _, Ending, Fd, Programs, Result};
 use super::console::{Console, REPORTS};
 use super::paths::Entry;
 use super::threads::Thread;
+use crate::disk::shown;
+use crate::logs::tell;
 use crate::machine::Output;
 use crate::problem::{Note, Value};
 use crate::supervisor::Cause;
@@ -28,6 +30,7 @@ pub(super) struct Own {
     pub(super) memory: u64,
     pub(super) most_processes: u32,
     pub(super) bound: Mutex<super::named::Bound>,
+    pub(super) fifos: Mutex<super::fifos::Fifos>,
     pub(super) console: Mutex<Console>,
     /// Whether a fault has asked it to shut down.
     pub(super) is_stopping: AtomicBool,
@@ -182,6 +185,12 @@ impl Programs for Thread {
             return Err(Errno(ENOTDIR));
         }
         self.process.inherited().directory = key;
+        Ok(())
+    }
+
+    fn make_fifo(&self, at: At<'_>, mode: u32) -> Result {
+        let (path, _) = self.create_special(at, mode)?;
+        tell(|| format!("creates the pipe {}", shown(&path)));
         Ok(())
     }
 

@@ -193,6 +193,7 @@ pub(crate) unsafe fn futex_timeout(
     let [_, operation, _, timeout, ..] = arguments;
     let since = match operation.int() & FUTEX_CMD_MASK {
         FUTEX_WAIT => Duration::ZERO,
+        FUTEX_LOCK_PI => os.now(Clock::Wall),
         _ if operation.int() & FUTEX_CLOCK_REALTIME != 0 => os.now(Clock::Wall),
         _ => os.now(Clock::Monotonic),
     };

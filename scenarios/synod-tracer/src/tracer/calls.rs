@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use libc::*;
 
+use super::inheritance::is_lock;
 use super::thread::Thread;
 use super::tracee::SYSCALL;
 use super::vdso::{PAGE, SCRATCH};
@@ -27,7 +28,10 @@ impl Thread {
             self.under_mask_of(number, arguments, |thread| thread.perform(number, arguments));
         self.tracee.registers.rax = match result {
             Ok(value) => value as u64,
-            Err(Errno(EINTR)) if can_restart(number, arguments) && self.handler_restarts() => {
+            Err(Errno(EINTR))
+                if is_lock(number, arguments)
+                    || can_restart(number, arguments) && self.handler_restarts() =>
+            {
                 self.tracee.registers.rip -= SYSCALL.len() as u64;
                 number as u64
             }
@@ -94,7 +98,7 @@ impl Thread {
                 }
                 // nginx asks for a signal on input from its workers, and does without.
                 (SYS_fcntl, [fd, command, ..]) if command.int() == F_SETOWN => {
-                    _ = os.flags(fd.int())?
+                    _ = os.flags(fd.int())?;
                 }
                 (SYS_ioctl, [fd, request, ..]) if Ioctl::from(request.0 as u32) == FIOASYNC => {
                     os.flags(fd.int())?;
@@ -116,6 +120,12 @@ impl Thread {
                 }
                 (SYS_select | SYS_pselect6, _) => {
                     return super::select::select(os, number, arguments);
+                }
+                (SYS_mknod, [path, mode, ..]) if mode.0 as u32 & S_IFMT == S_IFIFO => {
+                    os.make_fifo(path.path_in(AT_FDCWD)?.at(), mode.0 as u32)?;
+                }
+                (SYS_mknodat, [folder, path, mode, ..]) if mode.0 as u32 & S_IFMT == S_IFIFO => {
+                    os.make_fifo(path.path_in(folder.int())?.at(), mode.0 as u32)?;
                 }
                 (SYS_chdir, [path, ..]) => os.change_directory(path.path_in(AT_FDCWD)?.at())?,
                 (SYS_fchdir, [fd, ..]) => os.change_directory(At(fd.int(), Path::new(".")))?,
@@ -216,6 +226,10 @@ impl Thread {
             FUTEX_WAKE | FUTEX_WAKE_BITSET => wake(value.int().max(1) as usize),
             // A waiter must expect to be woken too early, and then waits at the other word itself.
             FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => wake(usize::MAX),
+            FUTEX_LOCK_PI | FUTEX_LOCK_PI2 | FUTEX_TRYLOCK_PI => {
+                self.lock_futex(arguments).map(|()| 0)
+            }
+            FUTEX_UNLOCK_PI => self.unlock_futex(word).and_then(|()| wake(usize::MAX)).map(|_| 0),
             other => Err(Refused(format!("whose operation {other} is not simulated"))),
         }
     }
@@ -265,7 +279,7 @@ const fn can_restart(number: c_long, [_, _, _, timeout, ..]: [Argument; 6]) -> b
         SYS_futex => timeout.is_null(),
         SYS_read | SYS_readv | SYS_write | SYS_writev | SYS_accept | SYS_accept4 | SYS_recvfrom
         | SYS_recvmsg | SYS_recvmmsg | SYS_sendto | SYS_sendmsg | SYS_flock | SYS_fcntl
-        | SYS_wait4 | SYS_waitid => true,
+        | SYS_wait4 | SYS_waitid | SYS_open | SYS_openat => true,
         _ => false,
     }
 }

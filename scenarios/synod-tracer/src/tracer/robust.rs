@@ -9,8 +9,8 @@ use super::thread::Thread;
 const MOST_ENTRIES: usize = 2048;
 
 /// The bits of a word beside the number of its owner.
-const HAS_WAITERS: u32 = 1 << 31;
-const OWNER_DIED: u32 = 1 << 30;
+pub(super) const HAS_WAITERS: u32 = 1 << 31;
+pub(super) const OWNER_DIED: u32 = 1 << 30;
 
 impl Thread {
     pub(super) fn release_robust_mutexes(&self) {
