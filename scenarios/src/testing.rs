@@ -307,6 +307,11 @@ struct Client<'a> {
 }
 
 impl Observer for Client<'_> {
+    fn may_replay(&self, file: &std::path::Path) -> bool {
+        self.progress.report(|| format!("replaying {} and its variants", file.display()));
+        !self.interrupted.load(Relaxed)
+    }
+
     fn goes_on(&mut self, _: &Tally) -> bool {
         !self.interrupted.load(Relaxed)
     }

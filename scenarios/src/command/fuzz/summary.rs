@@ -263,6 +263,10 @@ mod tests {
     struct Hurried(bool);
 
     impl Observer for Hurried {
+        fn may_replay(&self, _: &std::path::Path) -> bool {
+            !self.0
+        }
+
         fn found(&mut self, _: &Finding) {
             self.0 = true;
         }
@@ -270,6 +274,21 @@ mod tests {
         fn is_stopped(&self) -> bool {
             self.0
         }
+    }
+
+    #[test]
+    fn an_interruption_ends_the_replay_of_kept_cases() {
+        let folder = std::env::temp_dir().join(format!("synod-replay-{}", std::process::id()));
+        let scenario = of_text("bug", "protocol = { kind = 'voting', mutant = 'N01' }").unwrap();
+        let failing = |events, is_up| {
+            let (corpus, budget) = (Corpus::exclusive(&folder), Budget::Events(events));
+            let request = Request { scenario: &scenario, corpus, first: 0, budget, test: None };
+            Search::new(&request).run(&mut Hurried(is_up)).replayed.failing.len()
+        };
+
+        let counts = [failing(1_000_000, false), failing(1, false), failing(1, true)];
+        std::fs::remove_dir_all(&folder).unwrap();
+        assert_eq!(counts, [0, 1, 0]);
     }
 
     #[test]

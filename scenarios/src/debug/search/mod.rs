@@ -26,6 +26,7 @@ mod finding;
 pub(crate) mod necessity;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use sim_core::outcome::Outcome;
 
@@ -62,6 +63,11 @@ pub(crate) struct TestModel<'a> {
 
 /// The client of a search.
 pub(crate) trait Observer: Sync {
+    /// Asked before each run of a saved case, of which there can be hundreds.
+    fn may_replay(&self, _file: &Path) -> bool {
+        true
+    }
+
     /// Asked before each batch of runs.
     fn goes_on(&mut self, _tally: &Tally) -> bool {
         true
@@ -118,7 +124,7 @@ impl<'a> Search<'a> {
 
     pub(crate) fn run(&self, observer: &mut dyn Observer) -> Report {
         let mut report = Report {
-            replayed: self.replay(),
+            replayed: self.replay(observer),
             tally: Tally::new(self.request.first, self.request.budget),
             finding: None,
             difference: None,

@@ -8,9 +8,9 @@ use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind};
 use sim_core::outcome::{Outcome, Verdict};
 
-use super::Search;
 use super::cases::guarantees;
 use super::origin::Origin;
+use super::{Observer, Search};
 use crate::base::diagnostic::clean;
 use crate::debug::policy::Policy;
 use crate::debug::shrink::{Failure, aimed, expected_at, judged};
@@ -78,10 +78,15 @@ impl Saved {
         &self,
         variant: &Point,
         most_seeds: u64,
+        observer: &dyn Observer,
         is_known: &mut impl FnMut(&Point, &Outcome) -> bool,
     ) -> Option<(Failure, Outcome)> {
         let seeds = &self.scenario.seeds;
         for place in 0..seeds.len().min(most_seeds) {
+            if !observer.may_replay(&self.file) {
+                return None;
+            }
+
             let outcome =
                 judged(guarded(variant.simulation.as_ref(), seeds.get(place)), &self.expected);
             let Some(failure) = Failure::of(&outcome) else { continue };
@@ -130,11 +135,13 @@ impl Saved {
 }
 
 impl Search<'_> {
-    pub(super) fn replay(&self) -> Replayed {
+    pub(super) fn replay(&self, observer: &dyn Observer) -> Replayed {
         let mut replayed = Replayed::default();
         for (file, origin) in self.request.corpus.cases() {
             match self.open(&file, origin) {
-                Ok(saved) if self.is_within_model(&saved) => self.replay_case(saved, &mut replayed),
+                Ok(saved) if self.is_within_model(&saved) => {
+                    self.replay_case(saved, observer, &mut replayed)
+                }
                 Ok(_) => replayed.notes.push(format!(
                     "{} was not replayed: the test has other faults now",
                     file.display()
@@ -145,7 +152,7 @@ impl Search<'_> {
         replayed
     }
 
-    fn replay_case(&self, mut saved: Saved, replayed: &mut Replayed) {
+    fn replay_case(&self, mut saved: Saved, observer: &dyn Observer, replayed: &mut Replayed) {
         replayed.count += 1;
         replayed.files.push((saved.file.clone(), saved.origin.files.clone()));
 
@@ -153,10 +160,10 @@ impl Search<'_> {
         let mut is_known = |point: &Point, outcome: &Outcome| {
             self.known(point, outcome).inspect(|text| known = Some(*text)).is_some()
         };
-        let mut found = saved.first_failure(&saved.point, u64::MAX, &mut is_known);
-        if found.is_none() {
+        let mut found = saved.first_failure(&saved.point, u64::MAX, observer, &mut is_known);
+        if found.is_none() && observer.may_replay(&saved.file) {
             for variant in self.aimed_anew(&saved).iter().filter_map(build) {
-                found = saved.first_failure(&variant, SEEDS_OF_A_MARK, &mut is_known);
+                found = saved.first_failure(&variant, SEEDS_OF_A_MARK, observer, &mut is_known);
                 if found.is_some() {
                     saved.point = variant;
                     break;
