@@ -353,10 +353,14 @@ impl Observer for Client<'_> {
                 std::time::Duration::MAX => String::new(),
                 time => format!(" for up to {time:?}"),
             };
+            // The reason of a panic is compared without its numbers, so it is no text to show.
+            let (failure, outcome) = (&kept.shrunk.failure, &finding.run.outcome);
+            let is_panic = failure.verdict == Verdict::Panicked;
+            let reason = if is_panic { &outcome.reason } else { &failure.reason };
             (self.task.announce)(&format!(
                 "run {} fails ({}); saved as {}, and shrinking{limit}",
                 finding.runs,
-                kept.shrunk.failure.reason,
+                reason.lines().next().unwrap_or_default(),
                 file.display(),
             ));
         }

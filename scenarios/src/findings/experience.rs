@@ -307,8 +307,14 @@ impl Experience {
             let is_told = self.harms.iter().any(|harm| {
                 matches!(harm, Fact::Unserved { why: Unserved::LostQuorum { .. }, .. })
             });
+            let has_failed_program = self
+                .harms
+                .iter()
+                .any(|harm| matches!(harm, Fact::Violation { property: "no panic", .. }));
             match runs.outage(all) {
                 Some(Outage::Endless { .. }) if is_told => return,
+                // The failure has ended the run, so no client could wait for long.
+                None | Some(Outage::None) if has_failed_program && apart.is_none() => return,
                 Some(Outage::None) if !has_faults && apart.is_none() => {}
                 Some(outage) => {
                     let is_quiet = matches!(outage, Outage::None) && apart.is_none();

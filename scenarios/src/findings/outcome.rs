@@ -36,7 +36,8 @@ pub(crate) fn concluded(point: &Point, outcome: &Outcome) -> Vec<String> {
 
 /// A witness that lists operations on indented lines, for places that have one line for it.
 pub(crate) fn in_one_line(witness: &str) -> String {
-    witness.replace(".\n    ", ": ").replace("\n    ", "; ")
+    let joined = witness.replace(".\n    ", ": ").replace(":\n    ", ": ").replace("\n    ", "; ");
+    joined.replace(".\n", ". ").replace('\n', ". ")
 }
 
 /// The witness with the names that the scenario gives its nodes and options: who "decided B" decided "B (Vue)".

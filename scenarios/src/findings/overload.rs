@@ -36,7 +36,10 @@ pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bo
         return None;
     }
     let carried = carries(point, aggregate);
-    if point.entry.about.is_service && setup.faults.is_empty() && !is_lossy && !has_stalled {
+    // An operation of a real program can fail for any reason, such as a conflict of transactions.
+    let has_errors = point.simulation.programs().is_some() && aggregate.requests.refused > 0;
+    let is_undisturbed = setup.faults.is_empty() && !is_lossy && !has_stalled && !has_errors;
+    if point.entry.about.is_service && is_undisturbed {
         return Some(carried);
     }
     let has_other_cause = aggregate.exceeded > 0

@@ -160,6 +160,23 @@ set = { vars.version = 2 }
 }
 
 #[test]
+fn a_server_that_never_starts_is_not_said_to_have_no_outage() {
+    let text = r#"[[machine]]
+name = "db"
+command = ["/bin/sh", "-c", "echo first; echo second; exit 3"]
+[client]
+workload = "register"
+commands = { write = "/bin/false {{value}}", read = "/bin/false" }
+"#;
+    let sweep = "sweep cluster.toml --seeds 0..1 --no-figures kill=db for=1s";
+    let screen = desk_with("machines-dead", text).says(sweep, 70, "output: first; second").out;
+    assert!(
+        ["No outage", "took 0 ms", "\u{fffd}"].iter().all(|it| !screen.contains(it)),
+        "{screen}"
+    );
+}
+
+#[test]
 fn commands_that_would_mislead_refuse_real_programs() {
     let desk = desk_with("machines-refused", CLUSTER);
     desk.says("curve cluster.toml", 2, "omputing takes no time");

@@ -56,6 +56,8 @@ pub(crate) struct Watch {
     end: f64,
     /// Whether the clients have a fixed number of requests, and so may stop before `end`.
     is_counted: bool,
+    /// Whether real programs run. Their outages may be much shorter than their faults, and they get few requests.
+    has_programs: bool,
     /// The earliest start of each fault that has a time, and its shortest length if it has one.
     faults: Vec<(f64, Option<f64>)>,
 }
@@ -74,7 +76,8 @@ impl Watch {
         let start = load.start.as_millis_f64();
         let end = start + point.period_of_load().as_millis_f64();
         let is_counted = load.requests.is_some() || !load.operations.is_empty();
-        Self { pause, key, start, end, is_counted, faults }
+        let has_programs = point.simulation.programs().is_some();
+        Self { pause, key, start, end, is_counted, has_programs, faults }
     }
 
     /// The same for runs whose last answers came at these times.
@@ -94,7 +97,7 @@ impl Watch {
     pub(crate) fn long_pause(&self) -> Option<f64> {
         const FEW: f64 = 4.0;
         let mut lengths = self.faults.iter().filter_map(|(_, lasts)| *lasts);
-        lengths.any(|lasts| lasts < FEW * self.pause).then_some(self.pause)
+        (self.has_programs || lengths.any(|lasts| lasts < FEW * self.pause)).then_some(self.pause)
     }
 
     /// That a fault comes only after the last request.

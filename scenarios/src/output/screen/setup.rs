@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim_core::fault::{Fault, FaultSpec};
+use sim_core::fault::{Exit, Fault, FaultSpec};
 use sim_core::setup::{Gst, Setup};
 
 use crate::base::diagnostic::{clean, clipped};
@@ -35,8 +35,13 @@ fn distinct(points: &[Point], of: impl Fn(&Point) -> String) -> Vec<String> {
 /// A fault of a point in words.
 pub(crate) fn fault(spec: &FaultSpec, point: &Point) -> String {
     let stays = stays(point.simulation.setup());
-    let can_stay =
-        matches!(spec.fault, Fault::Crash { .. } | Fault::Partition { .. } | Fault::OneWay { .. });
+    let hits_one_process =
+        spec.fault.exit() == Exit::Kill && !point.resolved()["protocol"]["kill_process"].is_null();
+    let can_stay = !hits_one_process
+        && matches!(
+            spec.fault,
+            Fault::Crash { .. } | Fault::Partition { .. } | Fault::OneWay { .. }
+        );
     let words =
         clean(&spec.fault.to_string()).replace("corrupt ", "Byzantine ").replace("zone ", "");
     let is_misleading =
