@@ -89,6 +89,20 @@ fn seaweedfs_stores_a_file() {
     });
 }
 
+/// It starts `getconf` at each boot.
+#[test]
+#[ignore = "long: needs Consul"]
+fn consul_stores_a_key() {
+    let server = Program::new("consul")
+        .args(["agent", "-server", "-bootstrap", "-data-dir=data", "-bind=10.0.0.1"])
+        .args(["-client=0.0.0.0", "-hcl", "disable_update_check = true"])
+        .args(["-hcl", "performance { raft_multiplier = 1 }"]);
+    serves(Test::new().program("store", server).timescale(Duration::from_secs(2)), || {
+        expect(8500, b"PUT /v1/kv/key HTTP/1.0\r\nContent-Length: 8\r\n\r\nthe text", "true")?;
+        expect(8500, b"GET /v1/kv/key?raw&consistent HTTP/1.0\r\n\r\n", "the text")
+    });
+}
+
 /// A document of BSON, from its encoded elements.
 fn document(elements: &[u8]) -> Vec<u8> {
     [&(elements.len() as u32 + 5).to_le_bytes(), elements, &[0]].concat()
