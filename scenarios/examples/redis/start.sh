@@ -4,5 +4,6 @@ if [ "$(hostname)" != db0 ] && [ ! -e configured ]; then
   echo "replicaof 10.0.0.1 6379" >>redis.conf
   : >configured
 fi
-redis-server sentinel.conf --sentinel &
+# A Sentinel asks the primary for its replicas only every 10 s, so it starts once they are connected.
+(sleep 0.5; exec redis-server sentinel.conf --sentinel) &
 exec redis-server redis.conf

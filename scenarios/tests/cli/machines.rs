@@ -509,3 +509,21 @@ fn redis_with_sentinels_loses_writes_in_a_partition() {
     desk.says(sweep, 0, "PASS");
     desk.says(&format!("{sweep} partition=db0 for=8s --verify=0%"), 10, "lost");
 }
+
+#[test]
+#[ignore = "long: needs PostgreSQL 15, Redis, psycopg2 and redis-py"]
+fn the_reported_bugs_of_servers_appear() {
+    let desk = Desk::new("machines-reported-postgres");
+    copy(&desk, "postgres", &["cluster.toml", "cancel.toml", "standby.toml", "client.py"]);
+    let once = "--seeds 0..1 --no-figures --verify=0%";
+    desk.says("test cluster.toml start_up=0s search.faults=[\"crash\"]", 70, "pid\" is empty");
+    desk.says(&format!("sweep standby.toml {once}"), 0, "PASS");
+    desk.says(&format!("sweep cancel.toml {once}"), 10, "standby lacks");
+    desk.says(&format!("sweep cancel.toml {once} vars.signal=KILL"), 0, "PASS");
+
+    let desk = Desk::new("machines-reported-redis");
+    copy(&desk, "redis", &["cluster.toml", "client.py", "start.sh"]);
+    let restart = format!("sweep cluster.toml {once} kill=db0 for=200ms");
+    desk.says(&restart, 0, "PASS");
+    desk.says(&format!("{restart} vars.appendonly=no"), 10, "lost");
+}
