@@ -140,7 +140,7 @@ impl Search<'_> {
         for (file, origin) in self.request.corpus.cases() {
             match self.open(&file, origin) {
                 Ok(saved) if self.is_within_model(&saved) => {
-                    self.replay_case(saved, observer, &mut replayed)
+                    self.replay_case(saved, observer, &mut replayed);
                 }
                 Ok(_) => replayed.notes.push(format!(
                     "{} was not replayed: the test has other faults now",
