@@ -42,6 +42,18 @@ fn a_missing_sync_is_found_shrunk_and_replayed() {
     assert_eq!(replay(test_of(store())).unwrap().replayed, 1);
 }
 
+/// Release 0.1.8 saved the file for this server.
+#[test]
+fn a_case_of_an_earlier_release_still_fails() {
+    let kept = folder().join("kept");
+    std::fs::create_dir_all(&kept).unwrap();
+    std::fs::write(kept.join("linearizability.toml"), include_str!("no-sync-0.1.8.toml")).unwrap();
+
+    let test = test_of(store().env("BUG", "no-sync")).keep_in(kept).runs(0);
+    let text = test.try_run().unwrap_err().to_string();
+    assert!(text.contains("A kept case") && text.contains("has lost unsynced"), "{text}");
+}
+
 #[test]
 fn a_kill_loses_statics_but_not_unsynced_files() {
     let test = |bug| test_of(store().env("BUG", bug)).faults("kill").runs(20);
