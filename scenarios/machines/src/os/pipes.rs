@@ -73,8 +73,14 @@ pub(super) struct End {
     pub(super) socket_type: Option<i32>,
     pub(super) options: Mutex<Options>,
     pub(super) naming: Arc<Mutex<Naming>>,
-    /// For a named pipe, the writers that had come and gone before this end. It sees no hang-up of those.
-    past_writers: Option<usize>,
+    /// `None` unless it is an end of a named pipe.
+    fifo: Option<FifoEnd>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+struct FifoEnd {
+    /// The writers that had come and gone before this end. It sees no hang-up of those.
+    past_writers: usize,
 }
 
 impl End {
@@ -86,7 +92,7 @@ impl End {
             socket_type,
             options: Mutex::default(),
             naming: Arc::default(),
-            past_writers: None,
+            fifo: None,
         })
     }
 
@@ -98,7 +104,7 @@ impl End {
             socket_type: None,
             options: Mutex::default(),
             naming: Arc::default(),
-            past_writers: Some(writers.ever_opened - writers.open),
+            fifo: Some(FifoEnd { past_writers: writers.ever_opened - writers.open }),
         };
         lock(buffer).count(&end, |side| {
             side.open += 1;
@@ -224,8 +230,8 @@ impl End {
         if let Some(mut buffer) = self.incoming.as_deref().map(lock) {
             let _ = wait::<()>(&mut buffer.waiting, cx);
             events |= if buffer.is_empty() { 0 } else { EPOLLIN };
-            has_ended[0] =
-                buffer.has_ended && self.past_writers != Some(buffer.writers.ever_opened);
+            has_ended[0] = buffer.has_ended
+                && self.fifo != Some(FifoEnd { past_writers: buffer.writers.ever_opened });
         }
         if let Some(mut buffer) = self.outgoing.as_deref().map(lock) {
             let _ = wait::<()>(&mut buffer.waiting, cx);
@@ -248,7 +254,7 @@ impl End {
 impl Drop for End {
     fn drop(&mut self) {
         match self.incoming.as_ref().or(self.outgoing.as_ref()) {
-            Some(buffer) if self.past_writers.is_some() => {
+            Some(buffer) if self.fifo.is_some() => {
                 lock(buffer).count(self, |side| side.open -= 1);
             }
             _ => self.shut_down(SHUT_RDWR),
