@@ -59,7 +59,8 @@ impl System {
             evidence.doubt(
                 "a node did not serve after the last fault",
                 node,
-                "That is right for a follower or a standby. Otherwise set all_serve=true",
+                "That is right for a follower or a standby, so it does not fail the test. \
+                 To make it count, set all_serve=true",
             );
         }
         if let Some(duty) = run.open_duties.values().flatten().next() {
