@@ -15,7 +15,7 @@ use sim_core::time::{Duration, Time};
 
 use crate::cluster::assertions::Assertions;
 use crate::cluster::history::History;
-use crate::cluster::{Cluster, Prepared};
+use crate::cluster::{Cluster, Prepared, Variables};
 use crate::disk::{Disk, Rules};
 use crate::duties::Duty;
 use crate::evidence::Counts;
@@ -140,6 +140,8 @@ pub(crate) struct Run {
 
     /// These are kept only for a file.
     pub(crate) has_killed_a_process: bool,
+    /// What all deployments so far have set on each machine.
+    pub(crate) deployed: BTreeMap<NodeId, Variables>,
     pub(crate) history: History,
     pub(crate) assertions: Assertions,
     pub(crate) printed: Vec<(Time, Line)>,

@@ -146,7 +146,13 @@ set = { vars.version = 2 }
         desk.says("trace cluster.toml --seed 0", 0, "db prints: boots 1 2");
     }
 
+    let later = format!("{text}[[fault]]\nkind = \"deploy\"\ndown = \"1s\"\nat = \"5s\"\n");
+    desk_with("machines-upgrade", &later).says("trace cluster.toml --seed 0", 0, "boots 1 2 2");
+
+    let web = "[[machine]]\nname = \"web\"\ncommand = [\"/bin/sleep\", \"99\"]\n";
+    let at_web = format!("{web}[[fault]]\ntarget = [\"web\"]");
     for (right, wrong, words) in [
+        ("[[fault]]", &*at_web, "no machine of its `target` has"),
         ("vars.version", "vars.verison", "would change nothing"),
         ("vars.version", "tearing", "sets only variables"),
         ("[[fault]]", "files.conf = \"{{version}}\"\n[[fault]]", "leaves the disk as it is"),

@@ -26,6 +26,8 @@ const OF_HOST: [&str; 4] = ["host", "index", "number", "address"];
 
 pub(super) struct Host {
     pub(super) name: String,
+    /// The place of its `[[machine]]` in the file.
+    pub(super) group: usize,
     pub(super) program: Program,
     pub(super) prepare: Option<Program>,
     /// The earlier host on whose prepared disk `prepare` runs.
@@ -63,7 +65,7 @@ impl Cluster {
         };
         cluster.check_settings();
         for (place, group) in keys.machine.iter().enumerate() {
-            cluster.add_group(group, &format!("machine[{place}]"));
+            cluster.add_group(group, place);
         }
         if let Some(client) = &keys.client {
             cluster.add_clients(client, clients);
@@ -140,7 +142,8 @@ impl Cluster {
         Values(vars.chain(OF_HOST.map(str::to_owned).into_iter().zip(own)).collect())
     }
 
-    fn add_group(&mut self, group: &Group, path: &str) {
+    fn add_group(&mut self, group: &Group, place: usize) {
+        let path = &format!("machine[{place}]");
         let count = group.count.unwrap_or(1);
         if count == 0 || count.saturating_add(self.hosts.len() as u32) > MOST_HOSTS {
             let reason =
@@ -173,7 +176,8 @@ impl Cluster {
             let prepare = prepare.map(|command| program_of("prepare", command));
 
             self.asked.extend(is_asked.then_some(NodeId(self.hosts.len() as u32)));
-            self.hosts.push(Host { name, program, prepare, copy_of, may_exit: group.may_exit });
+            let may_exit = group.may_exit;
+            self.hosts.push(Host { name, group: place, program, prepare, copy_of, may_exit });
         }
     }
 

@@ -109,7 +109,7 @@ fn build(
     let keys: Keys = protocol.read().map_err(|error| error.under("protocol"))?;
     let clients = workload.get("clients").and_then(|count| count.read().ok()).unwrap_or(1);
     let mut cluster = Cluster::new(&keys, clients);
-    let upgrades = cluster.upgrades(&mut setup.faults);
+    let upgrades = cluster.upgrades(&mut setup);
     let cluster = Arc::new(cluster);
 
     let may_exit = cluster.hosts.iter().enumerate().filter(|(_, host)| host.may_exit);

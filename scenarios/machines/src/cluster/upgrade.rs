@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value as Json, json};
-use sim_core::fault::{Fault, FaultSpec};
+use sim_core::fault::Fault;
+use sim_core::id::NodeId;
 use sim_core::settings::ConfigError;
+use sim_core::setup::Setup;
+use sim_core::target::{Target, Targets};
 
 use super::Cluster;
 use super::words::Scalar;
@@ -37,11 +40,12 @@ impl Cluster {
     }
 
     /// Returns what each `deploy` makes of the cluster, and leaves its `set` in the form that the kernel reads.
-    pub(super) fn upgrades(&mut self, faults: &mut [FaultSpec]) -> Vec<Self> {
+    pub(super) fn upgrades(&mut self, setup: &mut Setup) -> Vec<Self> {
         let mut upgrades = Vec::new();
-        for (place, spec) in faults.iter_mut().enumerate() {
-            let Fault::Deploy { set, .. } = &mut spec.fault else { continue };
-            match variables(set).and_then(|all| Ok((self.upgrade(&all)?, all))) {
+        for (place, spec) in setup.faults.iter_mut().enumerate() {
+            let Fault::Deploy { target, set, .. } = &mut spec.fault else { continue };
+            let groups = self.groups_among(target, &setup.network.regions);
+            match variables(set).and_then(|all| Ok((self.upgrade(&all, &groups)?, all))) {
                 Ok((_, all)) if all.is_empty() => {}
                 Ok((upgrade, all)) => {
                     *set = json!({ "vars": all });
@@ -57,9 +61,26 @@ impl Cluster {
         upgrades
     }
 
+    /// The groups of the machines that these targets can be.
+    fn groups_among(&self, targets: &Targets, zones: &BTreeMap<String, Vec<NodeId>>) -> Vec<usize> {
+        let mut groups = Vec::new();
+        for (node, host) in (0..).map(NodeId).zip(&self.hosts) {
+            let can_be = |target: &Target| match target {
+                Target::Node(named) => *named == node,
+                Target::Zone(zone) => zones.get(zone).is_none_or(|nodes| nodes.contains(&node)),
+                _ => true,
+            };
+            if targets.0.iter().any(can_be) {
+                groups.push(host.group);
+            }
+        }
+        groups.dedup();
+        groups
+    }
+
     /// A variable that the restart would not see must not pass for an upgrade.
-    fn upgrade(&self, variables: &Variables) -> Result<Self, String> {
-        let groups = &self.keys.machine;
+    fn upgrade(&self, variables: &Variables, groups: &[usize]) -> Result<Self, String> {
+        let groups = Vec::from_iter(groups.iter().map(|place| &self.keys.machine[*place]));
         let at_boot = json!(Vec::from_iter(groups.iter().map(|it| (&it.command, &it.env))));
         let on_disk = json!(Vec::from_iter(groups.iter().map(|it| (&it.files, &it.directories))));
 
@@ -73,7 +94,8 @@ impl Cluster {
             }
             if !at_boot.to_string().contains(&placeholder) {
                 return Err(format!(
-                    "no `command` or `env` of a machine has `{placeholder}`, so it would change nothing"
+                    "no machine of its `target` has `{placeholder}` in its `command` or `env`, \
+                     so it would change nothing"
                 ));
             }
         }

@@ -23,7 +23,10 @@ impl Hosted {
             return;
         }
 
-        let (system, deployed) = (System::current(), &ctx.config().vars);
+        // The settings have only the latest deployment, but a machine keeps what earlier ones installed.
+        let system = System::current();
+        system.run().deployed.entry(ctx.me()).or_default().extend(ctx.config().vars.clone());
+        let deployed = &system.run().deployed[&ctx.me()].clone();
         match system.cluster.as_ref().filter(|_| !deployed.is_empty()) {
             Some(cluster) => {
                 let upgrade = cluster.with_variables(deployed);
