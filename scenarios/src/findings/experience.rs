@@ -120,6 +120,10 @@ pub(crate) enum Unserved {
         hits: u64,
         runs: u64,
     },
+    /// Operations of a real program failed, although there was no fault.
+    Failed {
+        share: f64,
+    },
     /// A closed loop has no share: a client that waits asks nothing more.
     Unanswered {
         share: Option<f64>,
@@ -440,6 +444,11 @@ impl Runs<'_> {
         }
         if requests.silent_runs > 0 && point.entry.about.is_service {
             return Some(Unserved::Silent { hits: requests.silent_runs, runs: aggregate.runs });
+        }
+        let failed = requests.refused as f64 / requests.answered.max(1) as f64;
+        let is_calm = point.simulation.setup().faults.is_empty();
+        if point.simulation.programs().is_some() && is_calm && failed > 0.01 {
+            return Some(Unserved::Failed { share: failed });
         }
         let share =
             requests.unanswered as f64 / (requests.answered + requests.unanswered).max(1) as f64;

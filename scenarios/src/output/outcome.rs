@@ -96,6 +96,7 @@ pub(crate) fn noun(fact: &Fact) -> Option<String> {
         Fact::Harm { harm, .. } | Fact::Share { harm, .. } => Some(harm.name.to_owned()),
         Fact::Violation { property, .. } => Some(format!("violations of {property}")),
         Fact::Unserved { why: Unserved::LostQuorum { .. }, .. } => Some("no recovery".to_owned()),
+        Fact::Unserved { why: Unserved::Failed { .. }, .. } => Some("failed operations".to_owned()),
         Fact::Unserved { .. } => Some("unanswered requests".to_owned()),
         _ => None,
     }
@@ -240,6 +241,9 @@ fn unserved(why: Unserved) -> String {
         }
         Unserved::Silent { hits, runs } => {
             format!("No request was answered{}", in_runs(hits, runs))
+        }
+        Unserved::Failed { share } => {
+            format!("{} of the operations failed without any fault", amount(SHARE, share))
         }
         Unserved::Unanswered { share } => {
             let share = share.map_or("Some".to_owned(), |share| amount(SHARE, share));

@@ -183,6 +183,22 @@ commands = { write = "/bin/false {{value}}", read = "/bin/false" }
 }
 
 #[test]
+fn operations_that_fail_without_a_fault_are_in_the_headline() {
+    let text = r#"[[machine]]
+name = "db"
+command = "/bin/sleep 999"
+[client]
+count = 1
+workload = "keys"
+commands = { write = "/bin/false {{key}} {{value}}", read = "/bin/true {{key}}" }
+"#;
+    let sweep = "sweep cluster.toml --seeds 0..1 --no-figures --verify=0% rate=5/s";
+    let words = Vec::from_iter(sweep.split(' '));
+    let screen = desk_with("machines-failing", text).synod(&words).out;
+    assert!(screen.contains("% of the operations failed without any"), "{screen}");
+}
+
+#[test]
 fn commands_that_would_mislead_refuse_real_programs() {
     let desk = desk_with("machines-refused", CLUSTER);
     desk.says("curve cluster.toml", 2, "omputing takes no time");
