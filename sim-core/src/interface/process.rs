@@ -21,7 +21,7 @@ pub struct Process {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     peer_timeout: Option<Duration>,
-    /// Time after which a node gives up an attempt to dial a peer, and begins the next. Default: 127 s, as in Linux.
+    /// Time after which a node gives up an attempt to dial a peer, and begins the next. Default: 131 s, as in Linux.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "peer_timeout"))]
     dial_timeout: Option<Duration>,
@@ -68,8 +68,11 @@ const SHORTEST_RETRANSMISSION: Duration = Duration::from_millis(200);
 /// `TCP_RTO_MAX`.
 const LONGEST_RETRANSMISSION: Duration = Duration::from_secs(120);
 
-/// The wait before the first SYN is repeated (RFC 6298). Each further wait is twice as long.
+/// The wait before the first SYN is repeated (RFC 6298).
 const FIRST_SYN: Duration = Duration::from_secs(1);
+
+/// So many further waits are as long, before they begin to double (`tcp_syn_linear_timeouts`).
+const LINEAR_SYNS: u64 = 4;
 
 /// How long one end of a connection tries to reach the other.
 #[derive(Clone, Copy, Debug)]
@@ -82,7 +85,7 @@ pub(crate) struct Tcp {
 impl Tcp {
     /// Without timeouts of the application: `tcp_retries2` and `tcp_syn_retries` in Linux's ip-sysctl.rst.
     pub(crate) const LINUX: Self =
-        Self { timeout: Duration::from_millis(924_600), dial_timeout: Duration::from_secs(127) };
+        Self { timeout: Duration::from_millis(924_600), dial_timeout: Duration::from_secs(131) };
 
     /// The first retransmission or SYN from `now` on. Both times count from the first segment that got no answer.
     pub(crate) fn next_attempt(self, round_trip: Duration, now: Duration) -> Duration {
@@ -94,9 +97,18 @@ impl Tcp {
         let dialling = now.saturating_sub(self.timeout).as_nanos();
         let in_this_dial = Duration::from_nanos(dialling % self.dial_timeout.as_nanos());
         let earlier_dials = Duration::from_nanos(dialling) - in_this_dial;
-        let syn =
-            if in_this_dial.is_zero() { in_this_dial } else { backoff(FIRST_SYN, in_this_dial) };
-        self.timeout.saturating_add(earlier_dials).saturating_add(syn.min(self.dial_timeout))
+        let syn = next_syn(in_this_dial).min(self.dial_timeout);
+        self.timeout.saturating_add(earlier_dials).saturating_add(syn)
+    }
+}
+
+/// The first SYN from `now` on. Both times count from the start of the attempt to connect.
+fn next_syn(now: Duration) -> Duration {
+    let linear = FIRST_SYN * LINEAR_SYNS;
+    if now <= linear {
+        FIRST_SYN * now.as_nanos().div_ceil(FIRST_SYN.as_nanos())
+    } else {
+        linear.saturating_add(backoff(FIRST_SYN, now - linear))
     }
 }
 
@@ -137,8 +149,15 @@ mod tests {
     fn a_closed_connection_is_dialled_again() {
         let tcp = Tcp { timeout: Duration::from_secs(30), dial_timeout: Duration::from_secs(10) };
         let heals = [25_000, 26_000, 30_500, 34_000, 38_000, 40_000, 3_601_500];
-        let expected = [25_400, 30_000, 31_000, 37_000, 40_000, 40_000, 3_603_000];
+        let expected = [25_400, 30_000, 31_000, 34_000, 40_000, 40_000, 3_602_000];
         assert_eq!(attempts(tcp, 0, heals), expected);
+    }
+
+    #[test]
+    fn syns_repeat_each_second_before_their_waits_double() {
+        let after = |millis| next_syn(Duration::from_millis(millis)).as_nanos() / 1_000_000_000;
+        let heals = [0, 1, 1_001, 2_001, 3_001, 4_001, 5_001, 7_001, 11_001, 35_001];
+        assert_eq!(heals.map(after), [0, 1, 2, 3, 4, 5, 7, 11, 19, 67]);
     }
 
     #[test]
