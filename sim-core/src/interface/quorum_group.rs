@@ -17,7 +17,9 @@ pub struct QuorumGroup {
     /// Whether it only refines the number in the contract.
     pub(crate) is_refinement: bool,
     /// The votes of each node of the cluster, which `spare` then counts; empty if each has one.
-    weights: Vec<u32>,
+    weights: Vec<u64>,
+    /// What `spare` would be, if that is too large for it.
+    large_spare: Option<u64>,
 }
 
 impl QuorumGroup {
@@ -29,6 +31,7 @@ impl QuorumGroup {
             nodes,
             is_refinement: false,
             weights: Vec::new(),
+            large_spare: None,
         }
     }
 
@@ -41,12 +44,23 @@ impl QuorumGroup {
 
     /// Returns the group of all nodes, each with so many votes, that needs this many votes.
     pub fn weighted(name: impl Into<String>, weights: Vec<u32>, quorum: u32) -> Self {
-        let nodes = (0..weights.len() as u32).map(NodeId).collect();
-        let spare = weights.iter().sum::<u32>().saturating_sub(quorum);
-        Self { weights, spare, ..Self::new(name, nodes, 0) }
+        Self::of_stakes(name, weights.into_iter().map(u64::from).collect(), quorum.into())
     }
 
-    fn weight(&self, nodes: impl Iterator<Item = NodeId>) -> u32 {
+    /// Returns the same for numbers of votes that may need more than 32 bits.
+    pub fn of_stakes(name: impl Into<String>, weights: Vec<u64>, quorum: u64) -> Self {
+        let nodes = (0..weights.len() as u32).map(NodeId).collect();
+        let exact = weights.iter().sum::<u64>().saturating_sub(quorum);
+        let spare = u32::try_from(exact).unwrap_or(u32::MAX);
+        let large_spare = (exact > u64::from(spare)).then_some(exact);
+        Self { weights, spare, large_spare, ..Self::new(name, nodes, 0) }
+    }
+
+    fn exact_spare(&self) -> u64 {
+        self.large_spare.unwrap_or_else(|| self.spare.into())
+    }
+
+    fn weight(&self, nodes: impl Iterator<Item = NodeId>) -> u64 {
         nodes.map(|node| self.weights.get(node.index()).copied().unwrap_or(1)).sum()
     }
 
@@ -59,27 +73,30 @@ impl QuorumGroup {
     /// Returns what the group lacks if only these nodes are in use; `None` if it has its quorum.
     pub(crate) fn shortfall(self, in_use: &NodeSet) -> Option<Shortfall> {
         let out = self.weight(self.nodes.iter().filter(|node| !in_use.contains(*node)));
-        (out > self.spare).then_some(Shortfall { group: self, out })
+        (out > self.exact_spare()).then_some(Shortfall { group: self, out })
     }
 }
 
 /// A group without its quorum.
 pub(crate) struct Shortfall {
     group: QuorumGroup,
-    out: u32,
+    out: u64,
 }
 
 impl Shortfall {
-    /// How many nodes of the group remain, and how many it has.
+    /// How many nodes of the group remain, and how many it has. Votes beyond 32 bits are given in thousandths.
     pub(crate) fn left_of_all(&self) -> [u32; 2] {
         let size = self.group.weight(self.group.nodes.iter());
+        let scale = if u32::try_from(size).is_ok() { size } else { 1_000 };
         [size - self.out, size]
+            .map(|it| (u128::from(it) * u128::from(scale) / u128::from(size)) as u32)
     }
 }
 
 impl fmt::Display for Shortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { group: QuorumGroup { name, spare, .. }, out } = self;
+        let (Self { group: QuorumGroup { name, .. }, out }, spare) =
+            (self, self.group.exact_spare());
         let are = if *out == 1 { "is" } else { "are" };
         write!(
             f,

@@ -80,7 +80,7 @@ pub(super) struct MoreConfig {
     /// Votes of each replica, which also set how often it proposes; default: equal.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false))]
-    pub(super) voting_power: Vec<u32>,
+    pub(super) voting_power: Vec<u64>,
     /// When blocks without requests are made; default: only if a request could not be proposed otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -123,13 +123,14 @@ impl MoreConfig {
     }
 
     pub(super) fn errors(&self, cluster: Cluster) -> Vec<ConfigError> {
-        const MOST_VOTES: u64 = 1_000_000_000;
+        /// `MaxTotalVotingPower` in `types/validator_set.go`, which keeps the priorities from overflowing.
+        const MOST_VOTES: u64 = i64::MAX as u64 / 8;
         let (mut errors, powers) = (ConfigErrors::of(self), &self.voting_power);
         if !powers.is_empty() && powers.len() != cluster.n as usize {
             let (count, n) = (powers.len(), cluster.n);
             errors.refuse("voting_power", format!("voting_power has {count} values, but there are {n} nodes: write one for each, or nodes={count}"));
         } else if powers.contains(&0)
-            || powers.iter().copied().map(u64::from).sum::<u64>() > MOST_VOTES
+            || powers.iter().copied().fold(0, u64::saturating_add) > MOST_VOTES
         {
             errors.refuse(
                 "voting_power",

@@ -106,11 +106,11 @@ impl Protocol for Tendermint {
     const HAS_PROCESSES: bool = true;
     const PRESETS: &'static [Preset] = &[Preset {
         name: "cometbft",
-        source: "CometBFT 0.38, config/config.go; under load, only Linux gives up on a peer; the start-up was measured",
+        source: "CometBFT 0.38, config/config.go and p2p/transport.go; under load, only Linux gives up on a peer; the start-up was measured",
         settings: "view_change_timeout = \"3s\"\ntimeout_prevote = \"1s\"\ntimeout_precommit = \"1s\"\n\
                    timeout_growth = \"500ms\"\ncommit_pause = \"1s\"\nbatch = 5000\nsubmit = \"one\"\n\
                    empty_blocks = \"always\"\nflush_throttle = \"100ms\"\ngossip_sleep = \"100ms\"\n\
-                   start_up = \"70ms\"\npeer_timeout = \"924600ms\"",
+                   start_up = \"70ms\"\npeer_timeout = \"924600ms\"\ndial_timeout = \"1s\"",
     }];
     const MOST_NODES: u32 = 500;
     const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);
@@ -163,8 +163,8 @@ impl Protocol for Tendermint {
         if validators.powers.is_empty() {
             return Vec::new();
         }
-        let quorum = validators.quorum() as u32;
-        vec![QuorumGroup::weighted("votes", validators.powers, quorum)]
+        let quorum = validators.quorum();
+        vec![QuorumGroup::of_stakes("votes", validators.powers, quorum)]
     }
 
     fn clients_keep_connections(_: &Config, extras: &Extras) -> bool {

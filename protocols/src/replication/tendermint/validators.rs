@@ -11,7 +11,7 @@ use super::message::{Height, Round};
 #[derive(Clone, Debug, Hash)]
 pub(super) struct Validators {
     /// Empty if each has one vote.
-    pub(super) powers: Vec<u32>,
+    pub(super) powers: Vec<u64>,
     pub(super) total: u64,
     /// Before the first round of the current height.
     priorities: Vec<i64>,
@@ -22,17 +22,18 @@ impl Validators {
         Self::with(cluster, extras.settings::<MoreConfig>().voting_power)
     }
 
-    fn with(cluster: Cluster, powers: Vec<u32>) -> Self {
+    fn with(cluster: Cluster, powers: Vec<u64>) -> Self {
         let total = if powers.is_empty() {
             cluster.n.into()
         } else {
-            powers.iter().copied().map(u64::from).sum()
+            // A sum that is too large is refused before any run.
+            powers.iter().copied().fold(0, u64::saturating_add).min(u64::MAX / 2)
         };
         Self { priorities: vec![0; powers.len()], powers, total }
     }
 
     pub(super) fn power(&self, node: NodeId) -> u64 {
-        self.powers.get(node.index()).map_or(1, |power| u64::from(*power))
+        self.powers.get(node.index()).copied().unwrap_or(1)
     }
 
     pub(super) const fn quorum(&self) -> u64 {
@@ -65,9 +66,9 @@ impl Validators {
         let mut powers = self.powers.clone();
         powers.sort_by_key(|power| Reverse(*power));
 
-        let (mut votes, mut count) = (0, 0);
+        let (mut votes, mut count) = (0_u64, 0);
         for power in powers {
-            votes += u64::from(power);
+            votes = votes.saturating_add(power);
             count += u32::from(votes <= self.spare());
         }
         count
@@ -89,7 +90,7 @@ impl Validators {
     /// Each priority grows by its power. The highest has the turn, and pays with the total.
     pub(super) fn take_turn(&mut self) -> Option<NodeId> {
         for (priority, power) in self.priorities.iter_mut().zip(&self.powers) {
-            *priority += i64::from(*power);
+            *priority += *power as i64;
         }
         let (node, highest) =
             self.priorities.iter_mut().enumerate().min_by_key(|(_, it)| Reverse(**it))?;
@@ -105,7 +106,7 @@ mod tests {
     #[test]
     fn turns_and_tolerance_follow_the_power() {
         let of =
-            |powers: &[u32]| Validators::with(Cluster { n: powers.len() as u32 }, powers.to_vec());
+            |powers: &[u64]| Validators::with(Cluster { n: powers.len() as u32 }, powers.to_vec());
         let heavy = of(&[20, 20, 20, 40]);
         assert_eq!([0, 1, 2, 3, 4, 5].map(|round| heavy.proposer(1, round).0), [3, 0, 1, 2, 3, 3]);
         assert!(!heavy.is_quorum((0..3).map(NodeId)) && heavy.is_quorum((1..4).map(NodeId)));
