@@ -138,6 +138,8 @@ impl<M: Machine> Raft<M> {
         if granted {
             self.defer_election(ctx);
             ctx.announce(ProtocolEvent::VoteGranted { term: self.term, candidate });
+        } else if newer {
+            self.on_refused_term(ctx);
         }
         ctx.send(candidate, Message::Vote { term: self.term, granted });
         if !stale && self.blocks_election(last, ctx) {

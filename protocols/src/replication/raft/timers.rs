@@ -121,6 +121,14 @@ impl<M: Machine> Raft<M> {
         }
     }
 
+    /// It has entered the term of a candidate that it refuses. In etcd that too restarts the timer (`becomeFollower`),
+    /// so a candidate with a short log can keep all others from standing, round after round.
+    pub(super) fn on_refused_term(&mut self, ctx: &mut Context<'_, M>) {
+        if self.timers() == Timers::Ticks {
+            self.arm_election_timer(ctx);
+        }
+    }
+
     /// Whether an election timer that has fired finds a recent contact, so that it only runs on.
     pub(super) fn had_contact(&self, ctx: &Context<'_, M>) -> bool {
         self.timers() == Timers::FreeRunning
