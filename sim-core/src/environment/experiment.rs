@@ -56,10 +56,8 @@ impl<P: Protocol> Experiment<P> {
             extras,
             cluster: setup.cluster(),
             regions: &setup.network.regions,
-            changes_members: setup
-                .faults
-                .iter()
-                .any(|spec| matches!(spec.fault, Fault::Members { .. })),
+            changes_members: P::leaves_on_stop(extras)
+                || setup.faults.iter().any(|spec| matches!(spec.fault, Fault::Members { .. })),
             load,
             given: &given::<P::Problem>(load, workload),
             nodes,

@@ -245,6 +245,7 @@ pub(crate) struct Facts {
     /// Whether a deployment stops nodes gracefully.
     pub(crate) deploys_gracefully: bool,
     pub(crate) clients_keep_connections: bool,
+    pub(crate) leaves_on_stop: bool,
     pub(crate) is_machine: bool,
     pub(crate) returns_disk_errors: bool,
     pub(crate) clock_offset_for_liveness: Option<Duration>,

@@ -144,6 +144,12 @@ pub trait Protocol: Sized + Debug + Send + 'static {
         false
     }
 
+    /// Returns whether a node that is stopped leaves the cluster, and joins it again when it restarts. All nodes learn
+    /// of both as of an operator's wish.
+    fn leaves_on_stop(_extras: &Extras) -> bool {
+        false
+    }
+
     /// Whether an operator can change the members of the cluster; see
     /// [`on_member_change`](Self::on_member_change).
     const CHANGES_MEMBERS: bool = false;

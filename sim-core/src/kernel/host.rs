@@ -258,6 +258,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             is_machine: P::IS_MACHINE,
             returns_disk_errors: P::returns_disk_errors(&self.config),
             clients_keep_connections: P::clients_keep_connections(&self.config, extras),
+            leaves_on_stop: P::leaves_on_stop(extras),
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),
             span: P::Problem::SPAN,
             premises: P::premises(&self.config),

@@ -62,6 +62,11 @@ pub(super) struct Mechanisms {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) transfer_on_removal: Option<bool>,
+    /// Whether a server that is stopped leaves the members, which shrinks the quorum, and joins again when it
+    /// restarts; default: false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) leave_on_stop: Option<bool>,
 }
 
 impl Mechanisms {
@@ -71,6 +76,7 @@ impl Mechanisms {
         "leader_writes",
         "transfer_on_stop",
         "transfer_on_removal",
+        "leave_on_stop",
     ]);
 
     pub(super) fn config_errors(&self, config: &Config) -> Vec<ConfigError> {

@@ -28,6 +28,29 @@ impl World<'_> {
         self.label(active, format!("{verb} {nodes:?}"));
         self.write_on(active, &nodes);
         self.nemesis.active_faults[active].record.changed = nodes.len().into();
+        nodes.iter().for_each(|node| _ = self.have_left.remove(node));
+        self.announce_members(&nodes, joins);
+    }
+
+    /// A node that is stopped leaves the cluster, if its protocol does that and no operator has removed it.
+    pub(super) fn leave(&mut self, node: NodeId) {
+        if self.facts.leaves_on_stop && !self.members.contains(&(node, false)) {
+            self.have_left.insert(node);
+            self.announce_members(&NodeSet::from_iter([node]), false);
+        }
+    }
+
+    /// Such a node joins again once it has booted. Any other learns what it has missed.
+    pub(super) fn return_to_members(&mut self, instance: InstanceId) {
+        let node = self.nodes[instance.index()].identity;
+        if self.have_left.remove(node) {
+            self.announce_members(&NodeSet::from_iter([node]), true);
+        } else {
+            self.tell_members(instance);
+        }
+    }
+
+    fn announce_members(&mut self, nodes: &NodeSet, joins: bool) {
         for node in nodes.iter() {
             self.members.retain(|(known, _)| *known != node);
             self.members.push((node, joins));
@@ -41,7 +64,7 @@ impl World<'_> {
     }
 
     /// Tells a node what the operator wants.
-    pub(super) fn tell_members(&mut self, instance: InstanceId) {
+    fn tell_members(&mut self, instance: InstanceId) {
         for (node, joins) in self.members.clone() {
             self.submit(instance, Input::Member(node, joins));
         }

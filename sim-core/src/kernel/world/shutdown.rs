@@ -18,6 +18,7 @@ impl World<'_> {
         self.nemesis.active_faults[active].held.insert(node);
         self.nodes[node.index()].node_faults().shutdown = Some((active, false));
         self.submit(instance_of(node), Input::Stop);
+        self.leave(node);
     }
 
     /// The same for all that the fault `stop` holds. It may have no end, so they get a grace period.
