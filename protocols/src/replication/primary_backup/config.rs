@@ -111,6 +111,18 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub lag: Option<Duration>,
+    /// Bytes of other writes by which each asynchronous backup is behind. They count towards `max_promotion_lag`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "max_promotion_lag"))]
+    pub lag_bytes: Option<u64>,
+    /// Time after a restart for which a replica replays its log. It serves nobody, but a primary keeps its session.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "managed_by=replicas"))]
+    pub replay_time: Option<Duration>,
+    /// Time after which a primary that still replays its log gives up its session. Default: 300 s.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "replay_time"))]
+    pub replay_timeout: Option<Duration>,
     /// Bytes by which a replica may be behind the primary's last heartbeat and still be promoted. Default: no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -208,6 +220,9 @@ impl Default for Config {
             leading_voter: None,
             voter_quorum: None,
             lag: None,
+            lag_bytes: None,
+            replay_time: None,
+            replay_timeout: None,
             max_promotion_lag: None,
             without_data: Vec::new(),
             priority: Vec::new(),
@@ -427,6 +442,18 @@ impl Config {
 
     pub(super) fn failover_timeout(&self) -> Duration {
         self.failover_timeout.unwrap_or(Duration::from_secs(180))
+    }
+
+    /// Only replicas that manage themselves run before their data is ready.
+    pub(super) fn replay_time(&self) -> Duration {
+        self.replay_time.filter(|_| self.manager() == Manager::Replicas).unwrap_or_default()
+    }
+
+    /// The bytes by which a backup is behind that lacks so many entries of these bytes each.
+    pub(super) fn bytes_behind(&self, entries: usize, each: u64) -> u64 {
+        let is_asynchronous = matches!(self.acks, Acks::Copies(..=1));
+        (entries as u64 * each)
+            .saturating_add(self.lag_bytes.filter(|_| is_asynchronous).unwrap_or(0))
     }
 
     /// The times of a connected client; `None` for one that polls.

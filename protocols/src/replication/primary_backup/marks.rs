@@ -12,6 +12,10 @@ pub(super) const JOINED: CoverageMark =
     CoverageMark::named("backup_joined", "the primary asked to add a backup to the in-sync set");
 pub(super) const DIVERGED: CoverageMark =
     CoverageMark::named("backup_truncated", "a backup dropped entries that the primary lacks");
+pub(super) const SENTINELS_SPLIT: CoverageMark = CoverageMark::named(
+    "sentinels_split",
+    "a Sentinel gave up an election in which another got votes",
+);
 
 pub(super) const ALL: &[CoverageMark] = &[
     REPLACED,
@@ -21,4 +25,5 @@ pub(super) const ALL: &[CoverageMark] = &[
     DIVERGED,
     CoverageMark::RETRY_ANSWERED,
     CoverageMark::LOCAL_READ,
+    SENTINELS_SPLIT,
 ];

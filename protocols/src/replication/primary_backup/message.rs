@@ -234,4 +234,8 @@ pub enum Timer {
     FullCopy,
     /// At a Sentinel or its replica: its periodic work is due.
     Tick,
+    /// At a replica that has restarted: its log is replayed.
+    Replayed,
+    /// At such a replica: it holds its session no longer.
+    ReplayTimeout,
 }

@@ -240,6 +240,7 @@ impl Protocol for PrimaryBackup {
             lag.max(of_client.unwrap_or_default()).max(config.full_copy_delay.unwrap_or_default());
         let of_retry =
             if config.has_sentinels() { config.failover_timeout() } else { Duration::ZERO };
+        let longest = longest.max(config.replay_time());
         Some(longest.max(of_retry).max(config.session.saturating_add(config.promotion)))
     }
 

@@ -65,7 +65,7 @@ retransmit = "100ms""#,
     },
     Preset {
         name: "sentinel",
-        source: "Redis 7, src/sentinel.c and src/config.c, and redis-py 8; the start-up was measured",
+        source: "Redis 7, src/sentinel.c and src/config.c, and redis-py 8.2; the start-up was measured",
         settings: r#"acks = 1
 min_in_sync = 1
 max_lag = "10s"

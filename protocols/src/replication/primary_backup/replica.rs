@@ -2,6 +2,7 @@
 
 mod failsafe;
 mod monitored;
+mod replay;
 
 use std::collections::BTreeMap;
 
@@ -12,6 +13,7 @@ use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 
 use self::monitored::Monitored;
+use self::replay::Replay;
 use super::config::{Flush, Manager, ReadFrom};
 use super::delays::{HANDOVER, STATE_POLL};
 use super::log::Log;
@@ -35,6 +37,8 @@ pub(super) struct Replica {
     /// Whether a heartbeat has no answer yet.
     is_calling: bool,
     is_stopping: bool,
+    /// `None` once its data is ready.
+    replay: Option<Replay>,
     /// Requests that wait for a view or for enough copies, each with the epoch of its client.
     held: BTreeMap<OpId, (Request, u64)>,
     /// While it leads without the controller: the replicas that have not yet agreed to that in this turn.
@@ -60,6 +64,7 @@ impl Replica {
             confirmed: None,
             is_calling: false,
             is_stopping: false,
+            replay: Replay::begin(ctx),
             held: BTreeMap::new(),
             unanswered: None,
             monitored: None,
@@ -107,6 +112,9 @@ impl Replica {
     }
 
     pub(super) fn receive(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
+        if self.replay.is_some() {
+            return self.receive_during_replay(from, &message, ctx);
+        }
         let epoch = match message {
             Message::Request(op, request, epoch) => return self.serve(op, request, epoch, ctx),
             Message::View(view, heartbeat) if self.monitored.is_none() => {
@@ -152,6 +160,9 @@ impl Replica {
 
     pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
         match (timer, &mut self.primary) {
+            (Timer::Replayed, _) => self.end_replay(ctx),
+            (Timer::ReplayTimeout, _) => self.release_session(ctx),
+            (Timer::Heartbeat | Timer::Retry, _) if self.replay == Some(Replay::Silent) => {}
             (Timer::Heartbeat | Timer::Retry, _) => self.send_heartbeat(ctx),
             (Timer::Flush, _) => self.log.flush(ctx),
             (Timer::Exit, _) => self.exit(ctx),

@@ -30,8 +30,11 @@ impl Controller {
 
         // What the primary wrote after its last heartbeat is unknown here, and does not count (Patroni's `is_lagging`).
         let missing = self.last_primary.map_or(0, |(_, known)| known.saturating_sub(length));
-        let bytes = missing as u64 * (u64::from(ENTRY_BYTES) + ctx.payload());
-        let is_behind = ctx.config().max_promotion_lag.is_some_and(|most| bytes > most);
+        let bytes = ctx.config().bytes_behind(missing, u64::from(ENTRY_BYTES) + ctx.payload());
+        let was_primary = self.last_primary.is_some_and(|(last, _)| last == node)
+            || self.view.primary == Some(node);
+        let is_behind = ctx.config().max_promotion_lag.is_some_and(|most| bytes > most)
+            && (missing > 0 || !was_primary);
         if is_behind || ctx.config().priority_of(node) == 0 {
             self.barred.insert(node);
         } else {

@@ -148,6 +148,12 @@ impl Sentinel {
         self.note_attempt(ctx);
     }
 
+    /// Whether some peer gave its vote in this epoch to another.
+    pub(super) fn has_rival(&self, epoch: u64, ctx: &Context<'_>) -> bool {
+        let mut votes = self.peers.iter().filter_map(|peer| peer.vote);
+        votes.any(|(cast_in, receiver)| cast_in >= epoch && receiver != ctx.me())
+    }
+
     /// `sentinelGetLeader`. A candidate needs a majority of all Sentinels, however low the quorum is.
     pub(super) fn is_elected(&mut self, epoch: u64, ctx: &mut Context<'_>) -> bool {
         let me = ctx.me();

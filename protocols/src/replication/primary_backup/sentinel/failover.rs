@@ -68,6 +68,9 @@ impl Sentinel {
                 failover.enter(Phase::Selection, ctx);
             }
             Phase::Election if age(self.last_attempt, ctx) > ELECTION_TIMEOUT.min(timeout) => {
+                if self.has_rival(failover.epoch, ctx) {
+                    ctx.announce(marks::SENTINELS_SPLIT.reached());
+                }
                 return abort("it got no majority", ctx);
             }
             Phase::Selection => match self.select(ctx) {
@@ -115,10 +118,9 @@ impl Sentinel {
         let is_detached =
             replica.info.unlinked > Some(down_for + config.session * UNLINKED_SESSIONS);
 
-        let missing = primary.info.length.saturating_sub(replica.info.length) as u64;
-        let is_behind = config
-            .max_promotion_lag
-            .is_some_and(|most| missing * (u64::from(ENTRY_BYTES) + ctx.payload()) > most);
+        let missing = primary.info.length.saturating_sub(replica.info.length);
+        let bytes = config.bytes_behind(missing, u64::from(ENTRY_BYTES) + ctx.payload());
+        let is_behind = config.max_promotion_lag.is_some_and(|most| bytes > most);
         is_detached || is_behind || config.priority_of(replica.node) == 0
     }
 
