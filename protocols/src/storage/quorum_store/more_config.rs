@@ -1,7 +1,7 @@
 //! The keys that came after [`Config`] was released. They describe Cassandra.
 
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use sim_core::extras::ExtraKeys;
 use sim_core::time::Duration;
 
@@ -48,9 +48,21 @@ pub(super) struct MoreConfig {
     #[schemars(extend("x-above-zero" = "5s", "x-drawn" = false, "x-needs" = "driver=java or driver=python"))]
     read_timeout: Option<Duration>,
     /// Threshold of the failure detector: a node is down after 2.3 s of silence for each unit. Default: 8.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "whole_if_possible")]
     #[schemars(range(min = 5, max = 16), extend("x-drawn" = false, "x-needs" = "driver=java or driver=python"))]
-    phi_threshold: Option<u32>,
+    phi_threshold: Option<f64>,
+}
+
+/// Writes 8 and not 8.0, so that stored scenarios keep their text.
+#[expect(clippy::ref_option, reason = "serde passes a reference to the field")]
+fn whole_if_possible<S: Serializer>(
+    number: &Option<f64>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    match *number {
+        Some(number) if number.fract() == 0.0 => serializer.serialize_i64(number as i64),
+        other => other.serialize(serializer),
+    }
 }
 
 impl MoreConfig {
@@ -85,8 +97,6 @@ impl MoreConfig {
 
     /// The silence at which φ reaches its threshold, for exponential intervals with a mean of one second: φ ln 10.
     pub(super) fn conviction(&self) -> Duration {
-        Duration::from_nanos_f64(
-            f64::from(self.phi_threshold.unwrap_or(8)) * std::f64::consts::LN_10 * 1e9,
-        )
+        Duration::from_nanos_f64(self.phi_threshold.unwrap_or(8.0) * std::f64::consts::LN_10 * 1e9)
     }
 }

@@ -6,7 +6,7 @@ pub(super) const PRESETS: &[Preset] = &[
     Preset {
         name: "cassandra",
         source: "Apache Cassandra 5, conf/cassandra.yaml, and the Java driver 4, with three copies in each data centre and \
-                 consistency ONE; without lightweight transactions; the start-up was measured",
+                 consistency LOCAL_ONE; without lightweight transactions; the start-up was measured",
         settings: "copies = 3\nread_quorum = 1\nwrite_quorum = 1\ncoordinator = \"node\"\n\
                    versions = \"coordinator-clock\"\nhints = \"each-miss\"\nhint_ttl = \"864000s\"\n\
                    read_repair = \"sync\"\nanti_entropy = \"0ms\"\nhint_replay = \"10s\"\nhint_capacity = 1000000\n\
