@@ -4,7 +4,7 @@
 //! the same for every verdict. Each has a shape of its own, so that colour only repeats it.
 
 use super::palette::{ALARM, HATCH, INK, MUTED, PAPER, SERIES};
-use super::sheet::{Drawn, Failed, Rect, Sheet};
+use super::sheet::{Drawn, Failed, Rect, Sheet, circle};
 use plotters::style::RGBColor;
 
 /// What a cell shows.
@@ -12,6 +12,8 @@ use plotters::style::RGBColor;
 pub(super) enum Glyph {
     /// All runs passed.
     Pass,
+    /// The same, with harm that nothing forbids.
+    Permitted,
     /// Some run was unsafe, panicked or was not reproducible.
     Fail,
     /// As `Fail`, but only with the protocol's assumptions exceeded.
@@ -27,6 +29,7 @@ impl Glyph {
     pub(super) fn color(self) -> RGBColor {
         match self {
             Self::Pass => SERIES[2],
+            Self::Permitted => SERIES[3],
             Self::Fail | Self::Exceeded => ALARM,
             Self::Unknown => HATCH,
             Self::Stalled => SERIES[3],
@@ -57,6 +60,7 @@ impl Glyph {
             Self::Pass => {
                 sheet.line(&[(x - 6.0, y), (x - 2.0, y + 5.0), (x + 7.0, y - 6.0)], ink, 2.6)
             }
+            Self::Permitted => sheet.line(&circle((x, y), 6.0), ink, 2.2),
             Self::Fail => cross(3.0),
             Self::Exceeded => cross(1.4),
             Self::Stalled => {

@@ -79,7 +79,12 @@ impl Sensitivity {
             (widths.fold(0.0, f64::max).min(0.34 * canvas) + 4.0 * GAP, 0.0)
         };
         let axis = self.axis(reference, [MARGIN + labels, canvas - MARGIN]);
-        let subtitle = label::wrap(&label::clean(&self.subtitle), SMALL, canvas - 2.0 * MARGIN, 4);
+        let subtitle = label::wrap(
+            &label::clean(&super::sheet::as_simulated(&self.subtitle)),
+            SMALL,
+            canvas - 2.0 * MARGIN,
+            4,
+        );
         let legend = Legend::of(&CHANGES.map(str::to_owned), canvas);
         let marks = if self.zero.is_some() { 2.0 } else { 1.0 };
         let head = (subtitle.len() as f64 + marks) * LINE + 3.0 * GAP;
@@ -93,7 +98,7 @@ impl Sensitivity {
             frame,
         };
         let height = bottom - TOP + GAP + legend.height();
-        let picture = told.picture(["sensitivity", &self.title], height, |sheet| {
+        let picture = told.picture_under(["sensitivity", &self.title], "", height, |sheet| {
             sheet.lines((MARGIN, TOP + 0.4 * LINE), &subtitle, SMALL, MUTED, Anchor::Start)?;
             let centred = |x: f64, text: &str| {
                 let width = label::width(text, SMALL);

@@ -108,6 +108,16 @@ pub(super) struct Sheet<'a> {
     pub(super) canvas: f64,
 }
 
+/// The line below a title. A chart is shown without its command, and its figures would be taken for measurements.
+pub(super) fn as_simulated(subject: &str) -> String {
+    const MARK: &str = "Simulated";
+    match subject {
+        "" => MARK.to_owned(),
+        _ if subject.starts_with(MARK) => subject.to_owned(),
+        _ => format!("{MARK} · {subject}"),
+    }
+}
+
 impl Told {
     fn note(&self) -> Vec<String> {
         let room = self.frame.size.canvas() - 2.0 * MARGIN;
@@ -140,7 +150,19 @@ impl Told {
     /// lengths are those of a chart for the screen, [`Size::canvas`] wide; the picture is scaled as a whole.
     pub(super) fn picture(
         self,
+        names: [&str; 2],
+        body: f64,
+        paint: impl FnOnce(&Sheet<'_>) -> Drawn,
+    ) -> Result<Picture, Error> {
+        let subtitle = as_simulated(&self.subject);
+        self.picture_under(names, &subtitle, body, paint)
+    }
+
+    /// The same with this line below the title. It is empty where `paint` draws a longer one.
+    pub(super) fn picture_under(
+        self,
         [name, what]: [&str; 2],
+        subtitle: &str,
         body: f64,
         paint: impl FnOnce(&Sheet<'_>) -> Drawn,
     ) -> Result<Picture, Error> {
@@ -160,10 +182,15 @@ impl Told {
             let sheet = Sheet { root, metadata: RefCell::default(), canvas: size.canvas() };
             sheet.root.fill(&PAPER)?;
             if fit.title {
+                let joined = if subtitle.is_empty() {
+                    title.clone()
+                } else {
+                    format!("{title} (simulated)")
+                };
                 sheet.heading(
                     &label::clean(what),
-                    &label::clean(&self.subject),
-                    &label::clean(&title),
+                    &label::clean(subtitle),
+                    &label::clean(&joined),
                 )?;
             }
             paint(&sheet)?;

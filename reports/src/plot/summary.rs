@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::glyph::Glyph;
 use super::palette::{MUTED, SERIES, SERIES_MAX};
 use super::scale::Scale;
-use super::sheet::{Anchor, Drawn, LINE, MARGIN, Rect, SMALL, Sheet, TOP, Told};
+use super::sheet::{Anchor, Drawn, LINE, MARGIN, Rect, SMALL, Sheet, TOP, Told, as_simulated};
 use super::{Frame, Picture, label};
 use crate::cell::{Cell, CsvText};
 use crate::error::Error;
@@ -26,6 +26,9 @@ use crate::stats::is_share;
 
 pub use histograms::Histogram;
 pub use layouts::{Layout, Machine};
+
+/// The word of [`Row::failed`] for a pass with harm that nothing forbids.
+pub const PERMITTED: &str = "permitted";
 
 /// The most panels of a chart.
 const PANELS: usize = 6;
@@ -177,6 +180,7 @@ impl Row {
     fn glyph(&self) -> Glyph {
         match self.failed.as_ref().map(|(verdict, _)| verdict.as_str()) {
             None => Glyph::Pass,
+            Some(PERMITTED) => Glyph::Permitted,
             Some("inconclusive") => Glyph::Unknown,
             Some("stalled") => Glyph::Stalled,
             Some(_) => Glyph::Fail,
@@ -290,7 +294,7 @@ impl Summary {
     pub fn picture(&self, name: &str, frame: Frame) -> Result<Option<Picture>, Error> {
         let canvas = frame.size.canvas();
         let Some(Form { title, caption, mut bands }) = self.form(canvas) else { return Ok(None) };
-        bands.insert(0, Band::note(&self.subtitle, canvas));
+        bands.insert(0, Band::note(&as_simulated(&self.subtitle), canvas));
         let told = Told {
             subject: String::new(),
             description: self.description(),
@@ -301,7 +305,7 @@ impl Summary {
         let height = bands.iter().map(|band| band.height).sum();
         let title =
             if self.title.is_empty() { label::capitalised(&title) } else { self.title.clone() };
-        let picture = told.picture([name, &title], height, |sheet| {
+        let picture = told.picture_under([name, &title], "", height, |sheet| {
             let mut top = TOP;
             for band in &bands {
                 (band.paint)(sheet, top)?;

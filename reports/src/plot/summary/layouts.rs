@@ -104,7 +104,7 @@ fn details(row: &Row, width: f64) -> Vec<String> {
     if label::width(&text, SMALL) <= room {
         return Vec::from_iter((!text.is_empty()).then_some(text));
     }
-    text.split(" · ").map(|part| label::shorten(part, SMALL, room)).collect()
+    text.split(" · ").flat_map(|part| label::wrap(part, SMALL, room, 2)).collect()
 }
 
 fn cell(sheet: &Sheet<'_>, rect: Rect, row: &Row) -> Drawn {
