@@ -54,6 +54,7 @@ pub(crate) fn pace(root: &Settings) -> [Duration; 2] {
 
 pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
     let providers = read(case.root);
+    refuse_slips(team, &providers, case);
     if !providers.apply() {
         return;
     }
@@ -95,6 +96,24 @@ fn workload(case: &Case<'_>) -> Option<Workload> {
 }
 
 /// A misspelt provider would never fail.
+fn refuse_slips(team: &Team, providers: &Providers, case: &mut Case<'_>) {
+    let known = team.providers();
+    if providers.provider.iter().any(|name| name.trim().is_empty()) {
+        let title = "a name in `provider` is empty".to_owned();
+        refuse(case, "workload.provider", title, "name the provider of each agent");
+    }
+    // Two providers do not fail together, so a slip in the letter case would flatter the team.
+    for (place, name) in known.iter().enumerate() {
+        if let Some(alike) =
+            known[..place].iter().find(|it| it != &name && it.eq_ignore_ascii_case(name))
+        {
+            let title =
+                clean(&format!("the providers `{alike}` and `{name}` differ only in their case"));
+            refuse(case, "workload.provider", title, "write both alike, or give one another name");
+        }
+    }
+}
+
 fn refuse_strangers(team: &Team, providers: &Providers, case: &mut Case<'_>) {
     let known = team.providers();
     let label = match known[..] {
