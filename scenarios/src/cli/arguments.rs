@@ -335,6 +335,7 @@ pub struct CompareArgs {
     #[arg(long, value_name = "METRIC[=STAT]")]
     pub metric: Vec<String>,
     /// Pass only if a change stays within a limit, e.g. 'outage=p99 +5%', and the runs of all sides pass.
+    /// With `status`, only the latter.
     #[arg(long, value_name = "METRIC=STAT LIMIT")]
     pub fail_on: Vec<String>,
     #[command(flatten)]

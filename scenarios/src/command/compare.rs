@@ -13,7 +13,7 @@ use crate::cli::{CompareArgs, Format};
 use crate::findings::budget::Budget;
 use crate::findings::compared::Compared;
 use crate::findings::comparison::{Threshold, Wanted, rows, stat_of};
-use crate::findings::gate::Gate;
+use crate::findings::gate::{Gate, STATUS};
 use crate::findings::sensitivity::Sensitivity;
 use crate::findings::status::Status;
 use crate::findings::{caveat, ignored};
@@ -54,7 +54,8 @@ pub(crate) fn compare_with(
     if let Some(job) = job::asked(args) {
         return job::compare(job, (args, flags), format, terminal);
     }
-    let thresholds = args.fail_on.iter().map(|text| Threshold::read(text).map_err(usage));
+    let limits = args.fail_on.iter().filter(|text| *text != STATUS);
+    let thresholds = limits.map(|text| Threshold::read(text).map_err(usage));
     let thresholds: Vec<Threshold> = thresholds.collect::<Result<_, _>>()?;
     let Sides { prepared, overrides, released_names } =
         sides::prepare(args, flags.dry_run, terminal)?;
@@ -95,7 +96,7 @@ pub(crate) fn compare_with(
     for (status, _) in statuses.iter_mut().zip(&compared.standings).filter(|it| it.1.is_unsafe) {
         *status = Status::Unsafe.max(*status);
     }
-    let gate = Gate::of(&thresholds, (&compared, statuses), &rows);
+    let gate = Gate::of((&thresholds, !args.fail_on.is_empty()), (&compared, statuses), &rows);
     let code = gate.exit_code();
     let mut extra = None;
     if let Some(plan) = plan.as_ref().filter(|plan| plan.scenarios.len() == sides.len())

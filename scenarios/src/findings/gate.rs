@@ -30,11 +30,16 @@ pub(crate) struct Gate<'a> {
     pub(crate) limits: Vec<Held<'a>>,
     /// The status of each side's own runs. Figures of runs that failed are no evidence for a limit.
     pub(crate) sides: Vec<Status>,
+    /// Whether there is a limit, or `--fail-on status`. Otherwise a comparison only reports.
+    pub(crate) counts: bool,
 }
+
+/// The value of `--fail-on` that limits no change, but lets the status of the sides decide the exit code.
+pub(crate) const STATUS: &str = "status";
 
 impl<'a> Gate<'a> {
     pub(crate) fn of(
-        thresholds: &'a [Threshold],
+        (thresholds, counts): (&'a [Threshold], bool),
         (compared, statuses): (&Compared<'_>, Vec<Status>),
         rows: &'a [Row],
     ) -> Self {
@@ -56,7 +61,8 @@ impl<'a> Gate<'a> {
                         status = status.max(Status::Undecided);
                     }
                     let doubt = row.filter(|_| status.passes()).and_then(|it| {
-                        unsigned(threshold).or_else(|| doubt(compared, it, (side, point)))
+                        harmless(threshold, thresholds)
+                            .or_else(|| doubt(compared, it, (side, point)))
                     });
                     if doubt.is_some() {
                         status = Status::Undecided;
@@ -65,7 +71,7 @@ impl<'a> Gate<'a> {
                 }
             }
         }
-        Self { limits, sides: statuses }
+        Self { limits, sides: statuses, counts }
     }
 
     pub(crate) fn status(&self) -> Status {
@@ -73,18 +79,29 @@ impl<'a> Gate<'a> {
         Status::of_all(of_limits.chain(self.sides.iter().copied()))
     }
 
-    /// Without limits, a comparison only reports.
     pub(crate) fn exit_code(&self) -> u8 {
-        if self.limits.is_empty() { 0 } else { self.status().code() }
+        if self.counts { self.status().code() } else { 0 }
     }
 }
 
-/// That a limit without a sign was read as one on a rise, which for this metric is no harm.
-fn unsigned(threshold: &Threshold) -> Option<String> {
+/// That a limit allows any change for the worse, and no other limit on its metric forbids that.
+fn harmless(threshold: &Threshold, all: &[Threshold]) -> Option<String> {
+    let (sign, harm) = match (meaning(&threshold.metric).better, threshold.is_of_fall()) {
+        (Better::More, false) => ('-', "fall"),
+        (Better::Less, true) => ('+', "rise"),
+        _ => return None,
+    };
     let amount = threshold.written.rsplit([' ', ':']).next()?;
-    let is_doubtful =
-        !amount.starts_with(['+', '-']) && meaning(&threshold.metric).better == Better::More;
-    is_doubtful.then(|| format!("{amount} has no sign: write -{amount} to limit a fall"))
+    let size = amount.trim_start_matches(['+', '-']);
+    if size == amount {
+        return Some(format!("{amount} has no sign: write {sign}{size} to limit a {harm}"));
+    }
+
+    let is_opposite =
+        |it: &Threshold| it.metric == threshold.metric && it.is_of_fall() != threshold.is_of_fall();
+    (!all.iter().any(is_opposite)).then(|| {
+        format!("{amount} limits only an improvement: write {sign}{size} to limit a {harm}")
+    })
 }
 
 /// Why the runs of the first side and of this one could not have shown a change of the row's figure.

@@ -32,6 +32,7 @@ pub(crate) fn screen(
     for (mark, sentence) in verdict.into_iter().chain(sentences) {
         screen.say(mark.symbol(), &sentence);
     }
+    gate::ignored(gate).iter().for_each(|sentence| screen.say(" ", sentence));
     match plan.filter(|_| !compared.curves.is_empty()) {
         Some(plan) => {
             screen.gap();

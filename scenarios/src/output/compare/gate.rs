@@ -2,24 +2,25 @@
 
 use reports::stats::Interval;
 use serde_json::{Value as Json, json};
-use sim_core::meaning::Better;
 
 use crate::base::diagnostic::clean;
 use crate::base::numbers::{amount, short};
-use crate::base::registry::meaning;
 use crate::findings::compared::Compared;
-use crate::findings::gate::{Gate, Held};
+use crate::findings::gate::{Gate, Held, STATUS};
 use crate::findings::status::Status;
 use crate::output::outcome::Mark;
 
-/// The first sentence of the comparison, which explains its exit code; `None` without limits.
+/// The first sentence of the comparison, which explains its exit code; `None` without `--fail-on`.
 pub(crate) fn verdict(gate: &Gate<'_>, compared: &Compared<'_>) -> Option<(Mark, String)> {
-    gate.limits.first()?;
+    if !gate.counts {
+        return None;
+    }
     let status = gate.status();
     let of_side = gate.sides.iter().rposition(|own| *own == status);
     let of_limit = gate.limits.iter().find(|held| held.status == status);
 
     let text = match (of_side, of_limit) {
+        _ if status.passes() && gate.limits.is_empty() => "PASS: every side passes".to_owned(),
         _ if status.passes() => "PASS: no limit of --fail-on is exceeded".to_owned(),
         (None, Some(held)) => {
             let (side, limit) = (&compared.names[held.side], clean(&held.threshold.written));
@@ -44,6 +45,14 @@ pub(crate) fn verdict(gate: &Gate<'_>, compared: &Compared<'_>) -> Option<(Mark,
     Some((Mark::of_status(status), text + "."))
 }
 
+/// That a side fails or is undecided, although the command exits with 0.
+pub(crate) fn ignored(gate: &Gate<'_>) -> Option<String> {
+    let is_ignored = !gate.counts && !gate.status().passes();
+    is_ignored.then(|| {
+        format!("The exit code ignores these verdicts; --fail-on {STATUS} makes them count.")
+    })
+}
+
 /// A line for each limit, side and point.
 pub(crate) fn lines(gate: &Gate<'_>, compared: &Compared<'_>) -> Vec<String> {
     let mut lines = Vec::new();
@@ -56,16 +65,6 @@ pub(crate) fn lines(gate: &Gate<'_>, compared: &Compared<'_>) -> Vec<String> {
         let place = format!("{} {}", compared.sides[held.side].label, compared.labels[held.point]);
         let (mark, limit) = (Mark::of_status(held.status).symbol(), clean(&held.threshold.written));
         lines.push(format!("{mark} {limit}  {}: {word}: {}", place.trim_end(), found(held)));
-    }
-
-    for held in gate.limits.iter().filter(|held| held.side == 1 && held.point == 0) {
-        let sign = match meaning(&held.threshold.metric).better {
-            Better::More if !held.threshold.is_of_fall() => "a fall, write -",
-            Better::Less if held.threshold.is_of_fall() => "a rise, write +",
-            _ => continue,
-        };
-        let limit = clean(&held.threshold.written);
-        lines.push(format!("! {limit} limits only an improvement. To limit {sign}."));
     }
     lines
 }
