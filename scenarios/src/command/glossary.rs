@@ -102,6 +102,7 @@ fn system(name: &str) -> Option<Vec<String>> {
         format!("  Source: {}", preset.source),
     ];
     let system = systems::find(name)?;
+    lines.push(format!("  Holds for: {}", system.versions));
     for (what, keys) in [
         ("Checked, and left as they are", system.checked),
         ("Not applicable", system.not_applicable),

@@ -5,17 +5,19 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
-use sim_core::settings::{Origin, Settings};
+use sim_core::settings::{Origin, Settings, Value};
 
 use crate::base::diagnostic::{Diagnostic, clean};
-use crate::base::document::splice;
+use crate::base::document::{splice, text_of};
 use crate::base::numbers::and;
 use crate::base::overwrite;
 use crate::base::sources::Sources;
 use crate::base::values::{inline, plain, settings_at};
 use crate::formats::configuration::{self, Node};
+use crate::load::regions::LAYOUT;
 use crate::systems::SYSTEMS;
-use crate::systems::reading::{self, COPIES, Reading, VOTERS};
+use crate::systems::flag::Flag;
+use crate::systems::reading::{self, COPIES, GIVEN_VOTERS, NODES, Reading, VOTERS};
 use crate::systems::server_file::ServerFile;
 
 /// Joins the names of files that are read together.
@@ -160,6 +162,39 @@ pub(crate) fn settings(packed: &str, sources: &mut Sources) -> Result<Settings, 
         }
     }
     if errors.is_empty() { Ok(root) } else { Err(errors) }
+}
+
+/// Drops from what the files do not establish whatever the scenario gives, and assumes the values of the rest.
+pub(crate) fn settle(root: &mut Settings, file: &mut ServerFile) {
+    let like = root.at("protocol.like").and_then(text_of);
+    let Some(system) = like.and_then(crate::systems::find) else { return };
+    let flags = Vec::from_iter(crate::load::flags::written(root).into_iter().map(|(path, _)| path));
+    let has_flag =
+        |flag: &Flag| flag.names().any(|it| flags.contains(&format!("{}.{it}", system.name)));
+    let has_key = |key: &str| root.at(&format!("protocol.{key}")).is_some();
+
+    let has_count =
+        has_key(NODES) || system.flags.iter().any(|it| it.sets == NODES && has_flag(it));
+    let lists_nodes = root.at(LAYOUT).is_some()
+        || root.at("network.regions").is_some_and(|it| matches!(it.value, Value::Table(_)));
+    let has_voters = file.voters.is_some() || has_key("voters");
+    file.unknown.retain(|argument, _| match (argument.as_str(), system.flag(argument)) {
+        (NODES, _) => !has_count && !lists_nodes,
+        (GIVEN_VOTERS, _) => !has_voters,
+        (_, Some(flag)) => !has_flag(flag) && !flag.sets.split(", ").next().is_some_and(has_key),
+        (_, None) => true,
+    });
+
+    let origin = root.get(ServerFile::KEY).map_or(Origin(0), |it| it.origin);
+    for (name, value) in file.unknown.iter().filter(|(_, value)| !value.is_empty()) {
+        // A table that is none is reported where it is read.
+        let _ = splice(
+            root,
+            &format!("{}.{name}", system.name),
+            origin,
+            settings_at(&json!(value), origin),
+        );
+    }
 }
 
 /// An error for each value that the files leave open, and that nothing else gives. `is_given` knows the paths.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind};
-use sim_core::settings::{Settings, Value};
+use sim_core::settings::{Origin, Settings, Value};
 use sim_core::setup::region_of;
 
 use super::System;
@@ -12,16 +12,18 @@ use super::case::Case::{Both, Clocks, Ends, Faults, Of, Own, PowerFailure};
 use super::difference::Bound::{Computed, Unknown};
 use super::difference::Figure::{Loss, Outage, Recovery};
 use super::difference::{Difference, differs, minor};
-use super::flag::Form::{Count, Millis, Seconds, Switch, Word};
+use super::flag::Form::{Count, Decimal, Millis, Seconds, Switch, Word};
 use super::flag::{Flag, NO_SYNC, REMOVE, flag, missing};
 use super::rules::{Followers, Remark, Sources, level};
 use super::trials::{Trials, is_loss};
-use crate::base::document::at_mut;
-use crate::base::values::plain;
+use crate::base::document::{at_mut, splice};
+use crate::base::values::{plain, settings};
 
 pub(super) const SYSTEM: System = System {
     name: "cassandra",
     title: "Cassandra",
+    versions: "Cassandra 5 with the Java driver 4, or with the Python driver 3",
+    has_shards: true,
     flags: FLAGS,
     own_words: &["replication_factor", "rf"],
     differences: DIFFERENCES,
@@ -96,8 +98,23 @@ fn count_copies(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
 
     let total: usize = sizes.values().map(|size| factor.min(*size)).sum();
     copies.value = Value::Integer(total as i64);
+    assume_local_one(root, sources);
     let cap = if total < factor * sizes.len() { ", capped at its nodes" } else { "" };
     Some((COPIES, format!("replication factor {factor} in each data centre{cap}: {total} copies")))
+}
+
+/// The default of both drivers. It differs from `ONE` only with several data centres.
+fn assume_local_one(root: &mut Settings, sources: &Sources<'_>) {
+    const LEVELS: [&str; 2] = ["workload.read_levels", "workload.write_levels"];
+    let has_quorum =
+        ["read_quorum", "write_quorum"].iter().any(|key| !sources.written[key].is_null());
+    if has_quorum || LEVELS.iter().any(|path| root.at(path).is_some()) {
+        return;
+    }
+    for path in LEVELS {
+        // A section that is no table is reported where it is read.
+        let _ = splice(root, path, Origin(0), settings(&json!({ "local-one": "100%" })));
+    }
 }
 
 const FLAGS: &[Flag] = &[
@@ -105,7 +122,7 @@ const FLAGS: &[Flag] = &[
     flag(
         "consistency consistency_level",
         Word(&["one", "two", "three", "quorum", "all", "local_one", "local_quorum", "each_quorum"]),
-        "ONE",
+        "LOCAL_ONE",
         "read_quorum, write_quorum, or workload.read_levels, workload.write_levels, each_region",
     )
     .by(|it, _| {
@@ -134,7 +151,7 @@ const FLAGS: &[Flag] = &[
     flag("gc_grace_seconds", Seconds, "864000", "hint_ttl"),
     flag("write_request_timeout write_request_timeout_in_ms", Millis, "2000", "write_timeout"),
     flag("read_request_timeout read_request_timeout_in_ms", Millis, "5000", "read_timeout"),
-    flag("phi_convict_threshold", Count, "8", "phi_threshold"),
+    flag("phi_convict_threshold", Decimal, "8", "phi_threshold"),
     missing("commitlog_sync commitlog_sync_period", NO_SYNC),
     missing("hinted_handoff_throttle", "the nearest key is hint_batch"),
     missing("max_hint_window speculative_retry", REMOVE),

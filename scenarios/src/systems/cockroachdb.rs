@@ -17,6 +17,7 @@ use super::{OF_RAFT_USERS, System};
 pub(super) const SYSTEM: System = System {
     name: "cockroachdb",
     title: "CockroachDB",
+    versions: "one range of CockroachDB 25, with a client that tries the nodes in turn",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "batch batch_delay catch_up leader_lease leader_writes max_entries_per_append member_changes members \

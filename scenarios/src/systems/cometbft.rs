@@ -17,12 +17,13 @@ use super::trials::{Trials, is_loss};
 pub(super) const SYSTEM: System = System {
     name: "cometbft",
     title: "CometBFT",
+    versions: "CometBFT 0.38, with clients of its RPC",
     flags: FLAGS,
     differences: DIFFERENCES,
     client: "broadcast_tx_commit at one validator",
     // `timeout_broadcast_tx_commit`.
     client_timeout: Some(Duration::from_secs(10)),
-    checked: "timeout_propose dial_timeout",
+    checked: "timeout_propose",
     not_applicable: "voting_power",
     trials: Some(Trials {
         words: "CometBFT 0.38.19 on one machine, without fsync: 4 and 7 validators; crash, kill, pause, partition",
@@ -42,7 +43,7 @@ differs("connections to a rebooted machine", Both(&Awaited(&Restarts), &Awaited(
 // `defaultPongTimeout`. The routine that would notice it is blocked while its socket is full.
 differs("the timeout of pings", Both(&Awaited(&CUTS), &Own(|runs| runs.longest_fault() > 45_000.0)), "dials again under a light load once a ping has had no answer for 45 s").better(&[(Recovery, Computed(|runs, _| runs.longest_fault()))]),
 minor("also takes time to execute a block, and flushes at once when 64 KiB are waiting"),
-minor("flushes after 10 ms since version 1.0; flush_throttle_timeout=10ms models that"),
+minor("flushes after 10 ms in versions 0.39, 0.40 and 1.0; flush_throttle_timeout=10ms models that"),
 ];
 
 const FLAGS: &[Flag] = &[

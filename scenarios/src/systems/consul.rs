@@ -1,7 +1,7 @@
 //! What is known of Consul.
 
 use serde_json::{Value as Json, json};
-use sim_core::fault::FaultKind as Kind;
+use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::time::Duration;
 
 use super::case::Case::{Both, Of, OfLeader, Own, PerSync, Reads, Set, SeveralLost};
@@ -21,6 +21,7 @@ use super::{OF_RAFT_USERS, System};
 pub(super) const SYSTEM: System = System {
     name: "consul",
     title: "Consul",
+    versions: "Consul with hashicorp/raft 1.7, and a client that tries the servers in turn",
     forwards: true,
     flags: FLAGS,
     differences: DIFFERENCES,
@@ -84,8 +85,11 @@ const DIFFERENCES: &[Difference] = &[
     minor("sends empty appends every 50 to 100 ms while it is idle"),
 ];
 
+/// Servers that leave need no Autopilot.
 fn are_lost_in_turn(runs: &Runs<'_>) -> bool {
-    runs.faults.iter().any(|spec| spec.when != runs.faults[0].when)
+    let have_left = runs.protocol["leave_on_stop"] == true
+        && runs.faults.iter().all(|spec| spec.fault.exit() == Exit::Stop);
+    !have_left && runs.faults.iter().any(|spec| spec.when != runs.faults[0].when)
 }
 
 /// That round trip is a large part of a read, and of no write.
@@ -107,7 +111,14 @@ const FLAGS: &[Flag] = &[
     flag("MaxAppendEntries", Count, "64", "max_entries_per_append"),
     flag("raft_snapshot_threshold", Count, "16384", "snapshot_after"),
     flag("raft_trailing_logs", Count, "10240", "trailing_entries"),
-    flag("leave_on_terminate", Switch, "false", "transfer"),
+    // `Server.Leave` in agent/consul/server.go.
+    flag("leave_on_terminate", Switch, "false", "transfer, leave_on_stop").by(|it, _| {
+        Ok(if it == true {
+            json!({ "transfer": true, "leave_on_stop": true })
+        } else {
+            json!({ "transfer": false })
+        })
+    }),
     flag("rpc_hold_timeout performance.rpc_hold_timeout", Time, "", "workload.timeout"),
     missing("autopilot.cleanup_dead_servers", "the fault `remove` takes a dead server out"),
     missing("autopilot.server_stabilization_time raft_snapshot_interval", REMOVE),

@@ -3,6 +3,8 @@
 //! The simulated network has only one level, its *sites*. A zone with a name is a site, and so is a region whose zones
 //! have none.
 
+use std::cmp::Reverse;
+
 use sim_core::id::NodeId;
 use sim_core::setup::region_of;
 
@@ -201,10 +203,12 @@ impl Deployment {
             let mut ranked = Vec::new();
             for region in &mut self.regions {
                 let in_region: usize = region.zones.iter().map(votes).sum();
+                // A tie goes to the larger region, so that the order of a layout decides nothing.
+                let size = Reverse(region.machines().filter(|it| it.has_data).count());
                 for zone in &mut region.zones {
                     let free =
                         zone.machines.iter().filter(|it| is_free(it)).map(|it| it.has_data).min();
-                    ranked.push(((free.is_none(), free, in_region, votes(zone)), zone));
+                    ranked.push(((free.is_none(), free, in_region, size, votes(zone)), zone));
                 }
             }
             let Some((_, zone)) = ranked.into_iter().min_by_key(|(rank, _)| *rank) else { return };

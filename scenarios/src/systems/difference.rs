@@ -4,6 +4,7 @@ use sim_core::fault::{FaultKind, FaultSpec};
 
 use super::case::{CUTS, Case};
 use super::runs::Runs;
+use crate::base::numbers::and;
 
 /// What a limit is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -67,6 +68,8 @@ pub(super) struct Difference {
     /// The keys of a server's file that bring it about, if it needs one. Each is `NAME`, or says which values do so:
     /// `NAME>N`, `NAME<N`, or `NAME!DEFAULT` for all but the default.
     pub(super) keys: &'static str,
+    /// Whether `name` is an argument for something that a server's files do not establish.
+    pub(super) is_unknown: bool,
     pub(super) case: Case,
     /// What the real system does, to follow "Real NAME".
     pub(super) words: &'static str,
@@ -76,7 +79,7 @@ pub(super) struct Difference {
 }
 
 pub(super) const fn differs(name: &'static str, case: Case, words: &'static str) -> Difference {
-    Difference { name, keys: "", case, words, worse: &[], better: &[] }
+    Difference { name, keys: "", is_unknown: false, case, words, worse: &[], better: &[] }
 }
 
 pub(super) const fn minor(words: &'static str) -> Difference {
@@ -86,6 +89,32 @@ pub(super) const fn minor(words: &'static str) -> Difference {
 /// Keys that can decide a result, and are not modelled.
 pub(super) const fn key(keys: &'static str, case: Case, words: &'static str) -> Difference {
     Difference { keys, ..differs("", case, words) }
+}
+
+/// A setting that matters under faults, where the files leave it [unknown](super::server_file::ServerFile::unknown).
+pub(super) const fn unknown(argument: &'static str) -> Difference {
+    Difference { is_unknown: true, ..differs(argument, Case::Faults, "") }
+}
+
+/// The same for a timeout, which may also be shorter than assumed. That does not help a cluster that never recovers.
+pub(super) const fn unknown_time(argument: &'static str) -> Difference {
+    const SHORTER: Bound =
+        Bound::Computed(|_, outage| if outage.is_finite() { 0.0 } else { outage });
+    unknown(argument)
+        .worse(&[(Figure::Recovery, Bound::Unknown)])
+        .better(&[(Figure::Recovery, SHORTER)])
+}
+
+/// The same for a number of machines.
+pub(super) const fn unknown_count(argument: &'static str) -> Difference {
+    unknown(argument).worse(&[(Figure::Recovery, Bound::Unknown), (Figure::Loss, Bound::Unknown)])
+}
+
+/// That no file establishes these arguments, as a clause.
+pub(crate) fn unsettled(arguments: &[String]) -> String {
+    let typed = Vec::from_iter(arguments.iter().map(|name| format!("{name}=")));
+    let them = if arguments.len() == 1 { "it" } else { "them" };
+    format!("no file establishes {}: give {them}, or the file that has {them}", and(&typed))
 }
 
 /// For a preset whose processes return at once. Each system adds the longest delay that was measured.
@@ -135,6 +164,9 @@ impl Difference {
 
     /// Its name or the file's key, if it applies to these runs.
     pub(super) fn cause(&self, runs: &Runs<'_>) -> Option<String> {
+        if self.is_unknown && !runs.file.unknown.contains_key(self.name) {
+            return None;
+        }
         let name = if self.keys.is_empty() {
             self.name.to_owned()
         } else {
@@ -188,6 +220,8 @@ impl Difference {
 pub(crate) struct Doubt {
     /// What the model lacks.
     pub(crate) causes: Vec<String>,
+    /// The arguments that would settle what the files leave open.
+    pub(crate) unknown: Vec<String>,
     pub(crate) figure: Figure,
     pub(crate) direction: Direction,
     /// The furthest real value in milliseconds, if one is known.

@@ -18,6 +18,7 @@ use super::{OF_RAFT_USERS, System};
 pub(super) const SYSTEM: System = System {
     name: "etcd",
     title: "etcd",
+    versions: "etcd 3.5 and 3.6, with a client that tries the members in turn",
     forwards: true,
     flags: FLAGS,
     differences: DIFFERENCES,

@@ -15,6 +15,8 @@ pub(super) enum Form {
     /// A number of seconds, or a time.
     Seconds,
     Count,
+    /// A number that may have a fraction.
+    Decimal,
     /// A number that may need more than 32 bits.
     Large,
     Switch,
@@ -106,6 +108,7 @@ impl Form {
             Self::MillisOrNever => format!("milliseconds, or {JAVA_NEVER} for never"),
             Self::Seconds => "seconds".to_owned(),
             Self::Count | Self::Large => "a whole number".to_owned(),
+            Self::Decimal => "a number".to_owned(),
             Self::Switch => "true or false".to_owned(),
             Self::SwitchOr(word) => format!("true, false or {word}"),
             Self::Word(words) => words.join(" or "),
@@ -179,6 +182,8 @@ impl Flag {
             Form::Millis | Form::MillisOrNever => time("ms"),
             Form::Seconds => time("s"),
             Form::Count => number,
+            Form::Decimal => number
+                .or_else(|| text.parse::<f64>().ok().filter(|it| it.is_finite()).map(Json::from)),
             Form::Large => text.parse::<i64>().ok().filter(|it| *it >= 0).map(Json::from),
             Form::SwitchOr(third) if text == third => Some(json!(third)),
             Form::Switch | Form::SwitchOr(_) => word(&["true", "on", "yes"])

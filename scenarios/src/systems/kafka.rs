@@ -11,11 +11,15 @@ use sim_core::time::{Duration, DurationRange};
 use super::case::Case::{Always, Both, Faults, Not, OfLeader, Own, Reads, Restarts, Set, Silence};
 use super::difference::Bound::{By, Computed, Unknown};
 use super::difference::Figure::{Latency, Loss, Outage, Recovery};
-use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor};
+use super::difference::{
+    Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor, unknown, unknown_count, unknown_time,
+};
 use super::flag::Form::{Count, Large, Millis, MillisOrNever, Switch, Word};
 use super::flag::{Flag, Given, JAVA_NEVER, count, flag, missing, time};
+use super::reading::{GIVEN_VOTERS, NODES};
 use super::rules::{Breaches, Meaning, Remark, Sources};
 use super::runs::Runs;
+use super::server_file::Seats;
 use super::trials::{Trials, is_loss};
 use super::{OF_DEPLOYMENTS, System};
 use crate::base::document::{at_mut, items};
@@ -23,11 +27,13 @@ use crate::base::document::{at_mut, items};
 pub(super) const SYSTEM: System = System {
     name: "kafka",
     title: "Kafka",
+    versions: "Kafka 4 with its Java producer",
+    has_shards: true,
     client: "Java producer",
     client_kind: "connected",
     flags: FLAGS,
     differences: DIFFERENCES,
-    checked: "max_in_sync promotion managed_by max_promotion_lag give_up_refused failsafe full_copy_delay failover_timeout",
+    checked: "max_in_sync promotion managed_by max_promotion_lag give_up_refused failsafe full_copy_delay failover_timeout replay_timeout",
     not_applicable: OF_DEPLOYMENTS,
     bounds: Some(bounds),
     adjust: cap_copies,
@@ -56,6 +62,14 @@ differs("the producer's timeouts", Both(&OfLeader(&Silence), &Own(lacks_producer
 // `leastLoadedNode` prefers an open connection.
 differs("connections to further brokers", Both(&OfLeader(&Silence), &Own(silences_several)), "producers may ask a second silent broker over an old connection, and wait another request timeout").worse(&[(Outage, Computed(|runs, it| it + runs.millis("request_timeout")))]),
 differs("batches of the producer", Not(&Faults), "producers hold a write back for up to 5 ms (linger.ms)").worse(&[(Latency, By(5.0))]),
+differs("brokers without racks", Own(can_lose_unplaced_copies), "may keep several copies in the site that fails; synod review tries that").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
+unknown_count(NODES),
+unknown_count(GIVEN_VOTERS),
+unknown_count("replication.factor"),
+unknown_count("min.insync.replicas"),
+unknown("unclean.leader.election.enable").worse(&[(Loss, Unknown)]),
+unknown_time("broker.session.timeout.ms"),
+unknown_time("replica.lag.time.max.ms"),
 minor("producers fail a write after 120 s (delivery.timeout.ms); here they never give up"),
 minor("has many partitions, and returns them to their preferred leaders"),
 // A tick is 3 s by default, and an election took 10.7 s.
@@ -73,6 +87,16 @@ HIDDEN,
 /// With `acks=0`, the model's client notices a lost leader sooner than a real one.
 fn lacks_producer(runs: &Runs<'_>) -> bool {
     runs.protocol["client"] != "connected" || runs.protocol["acks"] == 0
+}
+
+/// Whether a site fails, and the runs have only some of the brokers among which Kafka chooses without regard to sites.
+fn can_lose_unplaced_copies(runs: &Runs<'_>) -> bool {
+    let (file, nodes) = (runs.file, runs.simulation.setup().nodes);
+    let apart = file.voters.filter(|_| file.seats == Seats::OwnMachines).unwrap_or(0);
+    let lacks_brokers = file
+        .machines
+        .is_some_and(|brokers| brokers as usize > runs.copies().len() && brokers + apart > nodes);
+    lacks_brokers && !file.racks && runs.hits_a_site()
 }
 
 /// The producer can then learn of a successor only from some of the other brokers.

@@ -16,6 +16,7 @@ use super::rules::{Breaches, Followers, Meaning, part, shortest};
 pub(super) const SYSTEM: System = System {
     name: "kubernetes",
     title: "Kubernetes",
+    versions: "the leader election of kubernetes/client-go at b4217e1",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "claim",

@@ -14,6 +14,7 @@ use super::trials::{Trials, is_loss};
 pub(super) const SYSTEM: System = System {
     name: "memberlist",
     title: "memberlist",
+    versions: "hashicorp/memberlist 0.5.3, a library without clients",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "gossip_fanout in_step seeds targets",

@@ -34,7 +34,7 @@ use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::Duration;
 
 pub(crate) use self::cassandra::driver;
-use self::difference::{Difference, Direction, Doubt, Figure};
+use self::difference::{Difference, Direction, Doubt, Figure, unsettled};
 use self::flag::Flag;
 #[cfg(feature = "command-line")]
 pub(crate) use self::others::managed_by;
@@ -66,16 +66,21 @@ pub(crate) const SYSTEMS: &[System] = &[
 ];
 
 /// The keys of primary-backup that describe a deployment.
-const OF_DEPLOYMENTS: &str = "clients_reach first_leader voters leading_voter voter_quorum without_data lag priority sync_priority nosync";
+const OF_DEPLOYMENTS: &str = "clients_reach first_leader voters leading_voter voter_quorum without_data lag lag_bytes replay_time priority sync_priority nosync";
 
 /// The keys of Raft that a scenario chooses, or that a log does not have.
-const OF_RAFT_USERS: &str = "first_leader reads clock_drift_bound max_staleness ttl expiry";
+const OF_RAFT_USERS: &str =
+    "first_leader leave_on_stop reads clock_drift_bound max_staleness ttl expiry";
 
 /// A system that `like` names.
 #[derive(Debug)]
 pub(crate) struct System {
     pub(crate) name: &'static str,
     pub(crate) title: &'static str,
+    /// The versions of the server and of its client whose sources the preset follows.
+    pub(crate) versions: &'static str,
+    /// Whether a cluster can have more machines than copies of its data.
+    pub(crate) has_shards: bool,
     /// Whether a follower passes a request on to the leader.
     pub(crate) forwards: bool,
     /// The library or the call that its client follows.
@@ -123,6 +128,8 @@ impl System {
     const PLAIN: Self = Self {
         name: "",
         title: "",
+        versions: "",
+        has_shards: false,
         forwards: false,
         client: "",
         client_kind: "",
@@ -170,8 +177,21 @@ impl System {
 
     /// All that the model leaves out, with the figures that each moves.
     pub(crate) fn differences(&self) -> Vec<String> {
+        self.described(|_| true)
+    }
+
+    /// Those that can apply to a configuration, whatever its runs show.
+    #[cfg(feature = "charts")]
+    pub(crate) fn possible_differences(&self, runs: &Runs<'_>) -> Vec<String> {
+        let mut runs = runs.clone();
+        runs.outage = f64::INFINITY;
+        self.described(|it| matches!(it.case, case::Case::Minor) || it.case.holds(&runs))
+    }
+
+    fn described(&self, is_wanted: impl Fn(&Difference) -> bool) -> Vec<String> {
         let mut all = Vec::new();
-        for difference in self.differences.iter().filter(|it| it.keys.is_empty()) {
+        let is_general = |it: &&Difference| it.keys.is_empty() && !it.is_unknown;
+        for difference in self.differences.iter().filter(is_general).filter(|it| is_wanted(it)) {
             let effects = difference.effects().join(", ");
             let effects = if effects.is_empty() { effects } else { format!(" ({effects})") };
             all.push(format!("Real {} {}{effects}.", self.title, difference.words));
@@ -182,7 +202,13 @@ impl System {
     /// What its files showed, and the differences that concern these runs.
     pub(crate) fn differences_in(&self, runs: &Runs<'_>) -> Vec<String> {
         let mut all = Vec::from_iter(runs.file.findings.iter().map(|it| clean(it)));
-        for difference in self.differences {
+        let unknown = self.differences.iter().filter(|it| it.is_unknown);
+        let unknown = Vec::from_iter(unknown.filter_map(|it| it.cause(runs)));
+        all.extend(
+            (!unknown.is_empty()).then(|| format!("Assumed, since {}.", unsettled(&unknown))),
+        );
+
+        for difference in self.differences.iter().filter(|it| !it.is_unknown) {
             let Some(cause) = difference.cause(runs) else { continue };
             let real = if difference.keys.is_empty() {
                 "Real".to_owned()
@@ -205,17 +231,22 @@ impl System {
         (figure, direction): (Figure, Direction),
         value: f64,
     ) -> Option<Doubt> {
-        let (mut real, mut causes) = (value, Vec::new());
+        let (mut real, mut causes, mut unknown) = (value, Vec::new(), Vec::new());
         for difference in self.differences {
             let Some(cause) = difference.cause(runs) else { continue };
             let moved = difference.moved((figure, direction), real, runs);
-            if moved.total_cmp(&real).is_ne() {
+            if difference.is_unknown {
+                // Each must be settled, so each is named, even where another has left no bound.
+                let alone = difference.moved((figure, direction), value, runs);
+                unknown.extend(alone.total_cmp(&value).is_ne().then_some(cause));
+            } else if moved.total_cmp(&real).is_ne() {
                 causes.push(cause);
             }
             real = moved;
         }
         let real = Some(real).filter(|it| it.is_finite() && *it > 0.0);
-        (!causes.is_empty()).then_some(Doubt { causes, figure, direction, real })
+        let is_moved = !causes.is_empty() || !unknown.is_empty();
+        is_moved.then_some(Doubt { causes, unknown, figure, direction, real })
     }
 
     /// The client and the start-up time, each with its path, as far as these faults depend on them.

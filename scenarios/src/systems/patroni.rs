@@ -6,7 +6,6 @@ mod reader;
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::settings::Settings;
-use sim_core::target::Target;
 use sim_core::time::Duration;
 
 use super::case::Case::{
@@ -14,30 +13,36 @@ use super::case::Case::{
 };
 use super::difference::Bound::{By, Unknown, WholeFault};
 use super::difference::Figure::{Latency, Loss, Recovery};
-use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor};
+use super::difference::{
+    Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor, unknown_count, unknown_time,
+};
 use super::flag::Form::{Count, Large, Millis, Seconds, Switch, SwitchOr, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
+use super::reading::NODES;
 use super::rules::{Followers, Meaning, Remark, Sources, shortest};
 use super::runs::Runs;
 use super::server_file::Seats;
 use super::trials::{Trials, is_loss};
 use super::{OF_DEPLOYMENTS, System};
+use crate::base::document::splice;
 use crate::base::numbers::spoken;
+use crate::base::values::settings_at;
 
 pub(super) const SYSTEM: System = System {
     name: "patroni",
     title: "Patroni",
+    versions: "Patroni 3 and 4 with PostgreSQL 15 and etcd 3, with a client that looks for the primary",
     client: "libpq with a list of hosts",
     client_kind: "scanning",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "max_in_sync flush_every fetch heartbeat_past_disk combined_voters eligible_leaders failsafe \
-              full_copy_delay failover_timeout dial_timeout client request_timeout connect_timeout client_backoff",
+              full_copy_delay failover_timeout replay_timeout dial_timeout client request_timeout connect_timeout client_backoff",
     not_applicable: OF_DEPLOYMENTS,
     trials: Some(TRIALS),
     followers,
     has_own_buffers: true,
-    adjust: name_loop_wait,
+    adjust,
     reader: Some(reader::read),
     ..System::PLAIN
 };
@@ -49,7 +54,12 @@ const TRIALS: Trials = Trials {
 };
 
 const DIFFERENCES: &[Difference] = &[
-differs("a restart by Patroni", Ends(Exit::Kill), "restarts PostgreSQL within loop_wait if only that dies; here `kill` ends Patroni too"),
+differs("a restart by Patroni", Ends(Exit::Kill), "restarts PostgreSQL within loop_wait if only that dies; here `kill` ends Patroni too, and for= says when both return"),
+// `is_lagging` in patroni/ha.py.
+differs("the size of the lag", Both(&OfLeader(&Faults), &Own(has_lag_without_size)), "promotes no replica that is more than maximum_lag_on_failover behind; lag_bytes= gives the size of yours").worse(&[(Recovery, Unknown)]),
+differs("the age of the lag", Both(&OfLeader(&Faults), &Own(has_size_without_lag)), "can lose all writes of that lag; lag= gives the time that they span").worse(&[(Loss, Unknown)]),
+unknown_count(NODES),
+unknown_time("ttl"),
 differs("renewals past a stalled disk", Of(&[Kind::DiskStall]), "can keep renewing its key while the disk of PostgreSQL stalls").worse(&[(Recovery, WholeFault)]),
 LOSES_THE_LAG,
 // patroni#2997 and #1732.
@@ -64,7 +74,6 @@ key("wal_writer_delay>200", Both(&Set("flush", "background"), &Restarts), "can l
 key("commit_delay>0", Always, "waits before each sync").worse(&[(Latency, Unknown)]),
 key("synchronous_standby_names", Set("acks", "1"), "lets commits wait for these standbys, but may promote another").worse(&[(Recovery, Unknown), (Latency, Unknown)]).better(&[(Loss, Unknown)]),
 key("recovery_min_apply_delay>0 pre_promote primary_race_backoff>0", OfLeader(&Faults), "waits before a promotion").worse(&[(Recovery, Unknown)]),
-key("primary_start_timeout>300 master_start_timeout>300", Ends(Exit::Kill), "tries that long to restart PostgreSQL before a failover").worse(&[(Recovery, Unknown)]),
 key("tags.nofailover tags.failover_priority<1", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "never promotes this member; priority=1,1,0 says which it is").worse(&[(Recovery, Unknown)]),
 key("tags.nosync tags.sync_priority<1", Own(has_open_standbys), "never makes this member a synchronous standby; nosync=n2 says which it is").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
 key("tags.replicatefrom tags.nostream", Faults, "does not feed this member from the primary").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
@@ -74,12 +83,26 @@ HIDDEN,
 ];
 
 fn can_lose_unplaced_store(runs: &Runs<'_>) -> bool {
-    let mut targets = runs.faults.iter().flat_map(|spec| spec.fault.targets());
-    let hits_site = targets.any(|target| matches!(target, Target::Zone(_) | Target::LeaderRegion));
     runs.file.seats == Seats::Outside
         && runs.protocol["voters"].is_null()
         && runs.has_regions()
-        && hits_site
+        && runs.hits_a_site()
+}
+
+/// Whether the user has given a lag. The default is what is on its way between two nodes.
+fn has_own_lag(runs: &Runs<'_>) -> bool {
+    let trips = runs.simulation.setup().network.round_trips().into_iter();
+    let longest = trips.map(|(.., time)| time).fold(Duration::from_millis(2), Duration::max);
+    runs.millis("lag") > longest.as_millis_f64()
+}
+
+/// The simulated clients write far fewer bytes in that time than real ones.
+fn has_lag_without_size(runs: &Runs<'_>) -> bool {
+    runs.protocol["acks"] == 1 && has_own_lag(runs) && runs.protocol["lag_bytes"].is_null()
+}
+
+fn has_size_without_lag(runs: &Runs<'_>) -> bool {
+    runs.protocol["acks"] == 1 && !has_own_lag(runs) && count(&runs.protocol["lag_bytes"]) > 0
 }
 
 fn has_open_standbys(runs: &Runs<'_>) -> bool {
@@ -115,15 +138,13 @@ const FLAGS: &[Flag] = &[
         Ok(json!({ "max_lag": if time(it).is_zero() { Duration::LONGEST } else { time(it) } }))
     }),
     flag("maximum_lag_on_failover", Large, "1048576", "max_promotion_lag"),
+    flag("primary_start_timeout master_start_timeout", Seconds, "300", "replay_timeout"),
     flag("failsafe_mode", Switch, "false", "failsafe"),
     missing(
         "tags.nofailover tags.failover_priority tags.nosync tags.sync_priority",
         "give the tags of all members: priority=1,1,0, sync_priority=1,2,1 or nosync=n2",
     ),
-    missing(
-        "primary_start_timeout master_start_timeout maximum_lag_on_syncnode synchronous_standby_names",
-        REMOVE,
-    ),
+    missing("maximum_lag_on_syncnode synchronous_standby_names", REMOVE),
 ];
 
 const LEASED: &str = "session, heartbeat, give_up_after, give_up_refused";
@@ -191,6 +212,32 @@ fn patroni_standbys(given: &Given) -> Json {
         (settings["flush"], settings["flush_every"]) = (json!("background"), json!("600ms"));
     }
     settings
+}
+
+fn adjust(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
+    let (of_start, of_loop) = (split_start_up(root), name_loop_wait(root, sources));
+    match (of_start, of_loop) {
+        (Some(start), Some((path, words))) => Some((path, format!("{words}; {start}"))),
+        (start, of_loop) => of_loop.or(start.map(|words| ("loop_wait", words))),
+    }
+}
+
+/// Patroni itself starts within a second. What a longer start-up adds is PostgreSQL's, during which Patroni runs.
+fn split_start_up(root: &mut Settings) -> Option<String> {
+    /// That of the preset.
+    const OWN: Duration = Duration::from_millis(906);
+    const REPLAY: &str = "protocol.replay_time";
+    let written = root.at("protocol.start_up").filter(|_| root.at(REPLAY).is_none())?;
+    let (whole, origin): (Duration, _) = (written.read().ok()?, written.origin);
+    let replay = Some(whole.saturating_sub(OWN)).filter(|it| !it.is_zero())?;
+
+    for (path, time) in [("protocol.start_up", OWN), (REPLAY, replay)] {
+        splice(root, path, origin, settings_at(&json!(time), origin)).ok()?;
+    }
+    Some(format!(
+        "Patroni runs while PostgreSQL replays its log for {}",
+        spoken(replay.as_millis_f64())
+    ))
 }
 
 /// Patroni may have lowered the written time.

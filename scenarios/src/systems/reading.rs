@@ -12,6 +12,10 @@ use crate::formats::configuration::Node;
 pub(crate) const COPIES: &str = "copies";
 pub(crate) const VOTERS: &str = "voters";
 
+/// The arguments that give these two where no file does.
+pub(crate) const NODES: &str = "nodes";
+pub(crate) const GIVEN_VOTERS: &str = "server_file.voters";
+
 /// The key that stands for settings which are in none of the files.
 pub(super) const INCLUDE: &str = "include";
 
@@ -57,6 +61,9 @@ pub(crate) fn read(names: &[String], documents: &[Node]) -> Vec<Reading> {
             classed: BTreeSet::new(),
         };
         reader(documents, &mut reading);
+        if !reading.flags.contains_key(COPIES) {
+            reading.unknown(NODES, "");
+        }
         all.extend((!reading.recognised.is_empty()).then_some(reading));
     }
     all
@@ -190,6 +197,13 @@ impl Reading {
             .filter(|_| !key.is_empty())
     }
 
+    /// Notes an argument that no file establishes, and the value to assume; an empty one is the default.
+    pub(super) fn unknown(&mut self, argument: &'static str, assumed: &str) {
+        let is_it = |it: &super::Difference| it.is_unknown && it.name == argument;
+        assert!(self.system.differences.iter().any(is_it), "nothing depends on `{argument}`");
+        self.file.unknown.insert(argument.to_owned(), assumed.to_owned());
+    }
+
     /// Notes that settings come from elsewhere.
     pub(super) fn hides(&mut self, node: &Node) {
         self.lacks(INCLUDE);
@@ -273,4 +287,27 @@ pub(super) fn pods<'a>(documents: &'a [Node], words: &[&str]) -> Option<&'a Node
         [only] => only.at("spec.replicas"),
         _ => None,
     }
+}
+
+/// The containers that have a variable with this prefix, each with its variables and the number of its instances.
+pub(super) fn containers<'a>(
+    documents: &'a [Node],
+    prefix: &str,
+) -> Vec<(&'a Node, &'a Node, Node)> {
+    let mut all = Vec::new();
+    for document in documents {
+        for container in document.walk() {
+            let Some(variables) = container.any("env environment") else { continue };
+            if variables.children.iter().any(|it| it.key.starts_with(prefix)) {
+                let own = container.at("deploy.replicas").or_else(|| container.get("scale"));
+                let count = own.or_else(|| document.at("spec.replicas")).cloned();
+                all.push((
+                    container,
+                    variables,
+                    count.unwrap_or_else(|| container.with("replicas", "1")),
+                ));
+            }
+        }
+    }
+    all
 }

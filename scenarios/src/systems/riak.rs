@@ -15,6 +15,7 @@ use super::rules::{Followers, level};
 pub(super) const SYSTEM: System = System {
     name: "riak",
     title: "Riak",
+    versions: "Riak 2, with a client that tries the nodes in turn",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "hint_batch hint_ttl hints retransmit start_up peer_timeout dial_timeout",

@@ -115,6 +115,12 @@ impl<'a> Runs<'a> {
         regions.any(|region| Some(region) != first)
     }
 
+    /// Whether a fault names a whole zone or region.
+    pub(super) fn hits_a_site(&self) -> bool {
+        let mut targets = self.faults.iter().flat_map(|spec| spec.fault.targets());
+        targets.any(|target| matches!(target, Target::Zone(_) | Target::LeaderRegion))
+    }
+
     /// The nodes that keep data.
     pub(super) fn copies(&self) -> Vec<NodeId> {
         let without_data = self.nodes("without_data");

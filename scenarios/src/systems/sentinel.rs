@@ -1,18 +1,22 @@
 //! What is known of Redis under Sentinel.
 
 mod reader;
+mod variables;
 
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::time::Duration;
 
 use super::case::CUTS;
-use super::case::Case::{Both, Faults, Not, OfLeader, Own, PowerFailure, Restarts, Set};
+use super::case::Case::{Both, Faults, Not, OfLeader, Own, PowerFailure, Restarts, Set, Silence};
 use super::difference::Bound::{By, To, Unknown, WholeFault};
 use super::difference::Figure::{Loss, Outage, Recovery};
-use super::difference::{Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor};
+use super::difference::{
+    Difference, HIDDEN, LOSES_THE_LAG, differs, key, minor, unknown_count, unknown_time,
+};
 use super::flag::Form::{Count, Millis, Seconds, Switch, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
+use super::reading::NODES;
 use super::rules::{Followers, Meaning, shortest};
 use super::runs::Runs;
 use super::trials::{Trials, is_loss};
@@ -21,12 +25,13 @@ use super::{OF_DEPLOYMENTS, System};
 pub(super) const SYSTEM: System = System {
     name: "sentinel",
     title: "Redis",
-    client: "redis-py",
+    versions: "Redis 7 and Valkey 9 with redis-py 8.2",
+    client: "redis-py 8.2",
     client_kind: "scanning",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "flush_every max_in_sync max_promotion_lag voter_election fetch heartbeat_past_disk combined_voters \
-              eligible_leaders give_up_refused failsafe promotion failover_timeout connect_timeout client_backoff",
+              eligible_leaders give_up_refused failsafe promotion replay_timeout failover_timeout connect_timeout client_backoff",
     not_applicable: OF_DEPLOYMENTS,
     trials: Some(TRIALS),
     followers,
@@ -50,6 +55,10 @@ LOSES_THE_LAG,
 differs("snapshots", Both(&Set("flush","never"), &Restarts), "restarts from its last snapshot, by default 1 to 60 min old; here only a stop saves one").better(&[(Loss, To(60_000.0))]),
 differs("Sentinels under these settings", Both(&Faults, &Own(lacks_sentinels)), "has no sessions and no in-sync set, which these settings need; a controller acts in place of the Sentinels").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
 differs("the election among Sentinels that stand apart", Both(&OfLeader(&Faults), &Own(|runs| runs.voters().is_empty())), "waits for the next answers of the other Sentinels; with voters=apart, one stands for all").worse(&[(Recovery, By(1_000.0))]),
+// Measured with 8.0.0 and 8.1.0, against 8.2.1.
+differs("the retries of older clients", Both(&OfLeader(&Silence), &Set("client", "scanning")), "clients before redis-py 8.2 retry a silent Sentinel ten times, which added 54 s to an outage"),
+unknown_count(NODES),
+unknown_time("down-after-milliseconds"),
 minor("also takes time to transfer and to load a full copy"),
 key("replica-priority!100 slave-priority!100", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "promotes by priority before it compares the data; priority=1,1,0 keeps n2 from being promoted").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
 key("rename-command", Faults, "cannot fail over unless Sentinel knows the new name").worse(&[(Recovery, Unknown)]),
@@ -83,7 +92,10 @@ const FLAGS: &[Flag] = &[
     flag("appendonly", Switch, "no", "flush, flush_every").by(redis_log),
     flag("appendfsync", Word(&["always", "everysec", "no"]), "everysec", "flush, flush_every")
         .by(redis_log),
-    flag("quorum", Count, "", "voter_quorum"),
+    flag("quorum", Count, "", "voter_quorum").by(|it, _| match count(it) {
+        0 => Err("Sentinel takes a quorum of at least 1".to_owned()),
+        _ => Ok(json!({ "voter_quorum": it })),
+    }),
     flag("failover-timeout", Millis, "180000", "failover_timeout"),
     flag("socket_timeout", Seconds, "5", "request_timeout"),
     flag("repl-diskless-sync-delay", Seconds, "5", "full_copy_delay"),

@@ -7,6 +7,7 @@ use super::memberlist::{FLAGS, TRIALS};
 pub(super) const SYSTEM: System = System {
     name: "serf",
     title: "Serf",
+    versions: "hashicorp/serf 0.10, a library without clients",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "gossip_fanout in_step seeds targets",

@@ -14,6 +14,7 @@ use super::rules::{Breaches, shortest};
 pub(super) const SYSTEM: System = System {
     name: "sqs",
     title: "SQS",
+    versions: "Amazon SQS with API version 2012-11-05, and consumers that do not extend their timeout",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "acknowledge attempts claim lock",

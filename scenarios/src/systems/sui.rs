@@ -13,6 +13,7 @@ use super::flag::{Flag, REMOVE, flag, missing};
 pub(super) const SYSTEM: System = System {
     name: "sui",
     title: "Sui",
+    versions: "the consensus of Sui as of 2026, with clients at its validators",
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "fetch_after submit",

@@ -9,7 +9,7 @@ use crate::findings::loss::{LOST_SPAN, LOST_WRITES};
 use crate::findings::real_system;
 use crate::load::expect::Claim;
 use crate::load::point::Point;
-use crate::systems::difference::{Direction, Doubt, Figure};
+use crate::systems::difference::{Direction, Doubt, Figure, unsettled};
 
 pub(super) fn corrected(
     found: Found,
@@ -73,9 +73,9 @@ pub(crate) fn words(doubt: &Doubt) -> String {
         (Direction::Worse, None) => "greater".to_owned(),
         (Direction::Better, None) => "smaller".to_owned(),
     };
-    format!(
-        "the real {} may be {extent}: the model lacks {}",
-        doubt.figure.word(),
-        and(&doubt.causes)
-    )
+    let figure = doubt.figure.word();
+    if !doubt.unknown.is_empty() {
+        return format!("the real {figure} may be {extent}; {}", unsettled(&doubt.unknown));
+    }
+    format!("the real {figure} may be {extent}: the model lacks {}", and(&doubt.causes))
 }

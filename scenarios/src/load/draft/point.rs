@@ -18,7 +18,7 @@ use crate::load::curve;
 use crate::load::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
 use crate::load::derived::{self, Assumed, Derived, Timing};
 use crate::load::flags;
-use crate::load::{form, identity, machines, presets, program, variant};
+use crate::load::{form, identity, machines, presets, program, system_file, variant};
 use crate::systems::server_file::ServerFile;
 use crate::team::Team;
 
@@ -169,6 +169,7 @@ pub(super) fn choose_protocol(draft: &mut Draft<Context>) -> Step {
     match program::protocol_of(root) {
         Ok(entry) => {
             variant::apply(root, entry, errors);
+            system_file::settle(root, &mut context.derived.server_file);
             (context.entry, context.flags) = (Some(entry), flags::apply(root, entry, errors));
             if entry.name == machines::MACHINES {
                 context.derived.names = machines::complete(root, entry, errors);

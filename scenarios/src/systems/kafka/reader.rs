@@ -1,21 +1,37 @@
 //! Reads the settings of Kafka's servers, of a topic and of a producer as Kafka does (`ConfigDef`, `KafkaConfig`).
 
+use std::collections::BTreeSet;
+
 use super::wrappers::{self, Role};
 use super::{BACKOFF, SETUP};
 use crate::formats::configuration::Node;
 use crate::systems::flag::JAVA_NEVER;
-use crate::systems::reading::{COPIES, Parse, Reading, VOTERS, machines, whole_number};
+use crate::systems::reading::{
+    COPIES, GIVEN_VOTERS, Parse, Reading, VOTERS, machines, whole_number,
+};
 use crate::systems::server_file::Seats;
 
 const SESSION: &str = "broker.session.timeout.ms";
 const HEARTBEAT: &str = "broker.heartbeat.interval.ms";
 const IN_SYNC: &str = "min.insync.replicas";
 const UNCLEAN: &str = "unclean.leader.election.enable";
+const MAX_LAG: &str = "replica.lag.time.max.ms";
+const FACTOR: &str = "default.replication.factor";
 const ZOOKEEPER: &str = "zookeeper.connect";
+
+/// The keys that only the controllers read, and those that only the brokers do.
+const OF_CONTROLLERS: [&str; 4] = [IN_SYNC, UNCLEAN, SESSION, "controller.quorum.fetch.timeout.ms"];
+const OF_BROKERS: [&str; 5] = [
+    MAX_LAG,
+    HEARTBEAT,
+    "controlled.shutdown.enable",
+    "log.flush.interval.messages",
+    "log.flush.interval.ms",
+];
 
 /// Each key, its flag if that has another name, who reads it, and how.
 const KEYS: [(&str, &str, &[Role], Parse); 21] = [
-    ("default.replication.factor", COPIES, &[Role::Server], machines),
+    (FACTOR, COPIES, &[Role::Server], machines),
     ("replication.factor", COPIES, &[Role::Topic], machines),
     ("replication-factor", COPIES, &[Role::Topic], machines),
     (IN_SYNC, "", &[Role::Server, Role::Topic], machines),
@@ -26,7 +42,7 @@ const KEYS: [(&str, &str, &[Role], Parse); 21] = [
     ("flush.ms", "", &[Role::Topic], whole_number),
     (SESSION, "", &[Role::Server], whole_number),
     (HEARTBEAT, "", &[Role::Server], whole_number),
-    ("replica.lag.time.max.ms", "", &[Role::Server], whole_number),
+    (MAX_LAG, "", &[Role::Server], whole_number),
     ("controller.quorum.fetch.timeout.ms", "", &[Role::Server], whole_number),
     ("controlled.shutdown.enable", "", &[Role::Server], switch),
     ("acks", "", &[Role::Producer], acks),
@@ -55,10 +71,13 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
     let of_role = |wanted: Role| {
         sections.iter().filter(move |(role, _)| *role == wanted).map(|(_, section)| section)
     };
+    let has_controller = of_role(Role::Server).any(|it| !has_only(it, "broker"));
     for (role, section) in &sections {
         reading.recognised.insert(section.file);
-        settings(*role, section, reading);
+        settings(*role, section, has_controller, reading);
     }
+    missing_roles(&Vec::from_iter(of_role(Role::Server)), reading);
+    brokers(&Vec::from_iter(of_role(Role::Server)), reading);
     if let Some(second) = of_role(Role::Topic).nth(1) {
         reading.refuse(second, "this is a second topic, but the model has one: keep only that one");
     }
@@ -90,7 +109,11 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
     }
     if !reading.flags.contains_key(VOTERS) {
         reading.file.seats = Seats::WithData;
-        reading.report("No file states the number of controllers, so it is assumed unless you give server_file.voters.".to_owned());
+        if of_role(Role::Server).next().is_some() {
+            reading.unknown(GIVEN_VOTERS, "");
+        } else {
+            reading.report("No file states the number of controllers, so it is assumed unless you give server_file.voters.".to_owned());
+        }
     }
     if !reading.flags.contains_key("acks") {
         reading.report(
@@ -100,8 +123,55 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
     }
 }
 
-fn settings(role: Role, section: &Node, reading: &mut Reading) {
-    let is_only_broker = section.get("process.roles").is_some_and(|it| it.text == "broker");
+fn has_only(server: &Node, role: &str) -> bool {
+    server.get("process.roles").is_some_and(|it| it.text.trim() == role)
+}
+
+/// Notes the keys that only a missing file could establish. The file of the other role often has the same values.
+fn missing_roles(servers: &[&Node], reading: &mut Reading) {
+    let all_have_only = |role| !servers.is_empty() && servers.iter().all(|it| has_only(it, role));
+    let lacking: &[&str] = match (all_have_only("broker"), all_have_only("controller")) {
+        (true, _) => &[IN_SYNC, UNCLEAN, SESSION],
+        (_, true) => &[MAX_LAG],
+        _ => &[],
+    };
+    for (key, _, _, parse) in KEYS.into_iter().filter(|(key, ..)| lacking.contains(key)) {
+        let written = servers.iter().rev().find_map(|it| parse(it.get(key)?.text.trim()).ok());
+        if !reading.flags.contains_key(key) {
+            reading.unknown(key, &written.unwrap_or_default());
+        }
+    }
+
+    // A broker's value is that of the topics that it creates on first use. Any other topic gets the controller's.
+    let is_of_controller = |it: &&Node| !has_only(it, "broker") && it.get(FACTOR).is_some();
+    let is_of_server = reading.flags.get(COPIES).is_none_or(|it| it.node.key == FACTOR);
+    let has_factor = servers.iter().any(|it| it.get(FACTOR).is_some());
+    if is_of_server
+        && (has_factor || all_have_only("broker"))
+        && !servers.iter().any(is_of_controller)
+    {
+        reading.unknown("replication.factor", "");
+    }
+}
+
+/// The brokers that have a file or a container each, and whether they know their racks.
+fn brokers(servers: &[&Node], reading: &mut Reading) {
+    let brokers = Vec::from_iter(servers.iter().filter(|it| !has_only(it, "controller")));
+    let numbers = BTreeSet::from_iter(
+        brokers.iter().filter_map(|it| Some(&it.any("node.id broker.id")?.text)),
+    );
+    if numbers.len() > 1 {
+        reading.file.machines.get_or_insert(numbers.len() as u32);
+    }
+
+    // Kafka ignores racks unless each broker has one, and a rack that all share spreads nothing.
+    let racks = Vec::from_iter(brokers.iter().filter_map(|it| it.get("broker.rack")));
+    let differ = racks.iter().any(|it| it.text != racks[0].text || it.is_open());
+    reading.file.racks |=
+        !racks.is_empty() && racks.len() == brokers.len() && (differ || racks.len() == 1);
+}
+
+fn settings(role: Role, section: &Node, has_controller: bool, reading: &mut Reading) {
     for (key, flag, readers, parse) in KEYS {
         let Some(node) = section.get(key) else { continue };
         let flag = if flag.is_empty() { key } else { flag };
@@ -110,11 +180,13 @@ fn settings(role: Role, section: &Node, reading: &mut Reading) {
 
         if flag == COPIES && node.text == "-1" {
             reading.harmless(node);
-        } else if key == SESSION
-            && is_only_broker
-            && node.text.parse().is_ok_and(|millis: u32| millis < 9_000)
-        {
-            reading.misplaced(node, "on a broker; the value of the controllers counts");
+        } else if OF_CONTROLLERS.contains(&key) && has_only(section, "broker") {
+            if has_controller {
+                reading.misplaced(node, "on a broker; the value of the controllers counts");
+            }
+            reading.harmless(node);
+        } else if OF_BROKERS.contains(&key) && has_only(section, "controller") {
+            reading.misplaced(node, "on a controller; the value of the brokers counts");
         } else if role == Role::Any || readers.contains(&role) {
             reading.take(flag, Some(node), parse);
         } else if key == "acks" {

@@ -140,13 +140,14 @@ fn gather_prefixed(node: &Node, path: &str, all: &mut Vec<(usize, Node)>) {
     }
 }
 
-/// The pools of nodes that have the role of a controller, in a manifest or in the values that make one.
+/// The pools of controllers and of brokers, in a manifest or in the values that make one.
 fn pools(documents: &[Node], reading: &mut Reading) {
-    let mut sizes = Vec::new();
+    let (mut sizes, mut brokers) = (Vec::new(), Vec::new());
     reading.file.seats = Seats::OwnMachines;
     for pool in documents.iter().flat_map(Node::walk).filter(|it| it.text_at("enabled") != "false")
     {
         let roles = pool.get("roles").map(Node::items).unwrap_or_default();
+        brokers.extend(pool.get("replicas").filter(|_| roles.contains(&"broker")));
         if roles.contains(&"controller") {
             sizes.extend(pool.get("replicas").cloned());
             if roles.len() > 1 {
@@ -155,6 +156,13 @@ fn pools(documents: &[Node], reading: &mut Reading) {
         }
     }
     reading.sum(VOTERS, &sizes);
+    count_brokers(&brokers, reading);
+}
+
+/// Notes the size of these groups together. One that a template leaves open is left to the layout.
+fn count_brokers(groups: &[&Node], reading: &mut Reading) {
+    let sum: Option<u32> = groups.iter().map(|it| it.text.parse::<u16>().ok().map(u32::from)).sum();
+    reading.file.machines = reading.file.machines.or(sum.filter(|it| *it > 0));
 }
 
 fn strimzi(manifests: &[&Node], reading: &mut Reading, all: &mut Vec<(Role, Node)>) {
@@ -162,6 +170,8 @@ fn strimzi(manifests: &[&Node], reading: &mut Reading, all: &mut Vec<(Role, Node
         let mut config = manifest.children_at("spec.kafka.config").to_vec();
         match manifest.text_at("kind") {
             "Kafka" => {
+                count_brokers(manifest.at("spec.kafka.replicas").as_slice(), reading);
+                reading.file.racks |= manifest.at("spec.kafka.rack").is_some();
                 if let Some(ensemble) = manifest.at("spec.zookeeper.replicas") {
                     config.push(ensemble.with("zookeeper.connect", ""));
                     reading.sum(VOTERS, std::slice::from_ref(ensemble));
@@ -186,7 +196,7 @@ fn strimzi(manifests: &[&Node], reading: &mut Reading, all: &mut Vec<(Role, Node
 
 /// The values of a chart, such as Bitnami's. Its sections of Kafka's own keys are found like any others.
 fn chart(document: &Node, reading: &mut Reading, all: &mut Vec<(Role, Node)>) {
-    let values = document.get("kafka").unwrap_or(document);
+    let values = document.any("kafka cp-kafka").unwrap_or(document);
     let has_image =
         ["image.repository", "image"].iter().any(|path| values.text_at(path).ends_with("kafka"));
     let has_pools = values.at("controller.replicaCount").is_some()
@@ -216,6 +226,16 @@ fn chart(document: &Node, reading: &mut Reading, all: &mut Vec<(Role, Node)>) {
             reading.file.seats = Seats::WithData;
         }
     }
+    let is_combined = values.text_at("controller.controllerOnly") != "true";
+    let groups = [
+        values.at("broker.replicaCount").or_else(|| values.any("replicaCount brokers")),
+        values.at("controller.replicaCount").filter(|_| is_combined),
+    ];
+    count_brokers(&Vec::from_iter(groups.into_iter().flatten()), reading);
+    reading.file.racks |= ["brokerRackAssignment", "brokerRackAwareness.enabled"]
+        .iter()
+        .any(|path| !["", "false"].contains(&values.text_at(path)));
+
     if let Some(other) = values.get("existingConfigmap").filter(|it| !it.text.is_empty()) {
         reading.hides(other);
     }

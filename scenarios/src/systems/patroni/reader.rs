@@ -5,7 +5,7 @@
 
 use super::values::{self, is_on};
 use crate::formats::configuration::{Node, Syntax};
-use crate::systems::reading::{COPIES, Parse, Reading, VOTERS, machines, pods};
+use crate::systems::reading::{COPIES, Parse, Reading, VOTERS, containers, machines, pods};
 use crate::systems::server_file::Seats;
 
 const TIMES: [&str; 3] = ["ttl", "loop_wait", "retry_timeout"];
@@ -18,6 +18,7 @@ const LENIENT: [(&str, Parse); 5] = [
     (STANDBYS, values::number),
     (LAG, values::number),
 ];
+const START_TIMEOUT: &str = "primary_start_timeout";
 const MODE: &str = "synchronous_mode";
 const STRICT: &str = "synchronous_mode_strict";
 const STANDBYS: &str = "synchronous_node_count";
@@ -47,7 +48,8 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
             reading.take(COPIES, document.get("replicaCount"), machines);
         }
     }
-    if sections.is_empty() {
+    let has_members = members(documents, sections.is_empty(), reading);
+    if sections.is_empty() && !has_members {
         return;
     }
     reading.take(COPIES, pods(documents, &["patroni", "spilo"]), machines);
@@ -89,6 +91,28 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
     settle_mode(reading);
 }
 
+/// Counts the containers that variables make members of a cluster, and returns whether there are any. No variable sets
+/// the dynamic configuration, so unless a file has that, it is in the image.
+fn members(documents: &[Node], is_in_image: bool, reading: &mut Reading) -> bool {
+    let mut counts = Vec::new();
+    for (container, variables, count) in containers(documents, "PATRONI_") {
+        if variables.get("PATRONI_NAME").is_some() {
+            reading.recognised.insert(container.file);
+            counts.push(count);
+        }
+    }
+    if counts.is_empty() {
+        return false;
+    }
+
+    reading.rank = RUNNING;
+    reading.sum(COPIES, &counts);
+    if is_in_image {
+        reading.unknown("ttl", "");
+    }
+    true
+}
+
 /// Reads the outermost sections that are Patroni's, at any depth.
 fn search<'a>(node: &'a Node, is_top: bool, reading: &mut Reading, sections: &mut Vec<&'a Node>) {
     let is_member = node.at("bootstrap.dcs").is_some()
@@ -125,6 +149,8 @@ fn dynamic(section: &Node, reading: &mut Reading) {
     for name in TIMES {
         reading.take(name, section.get(name), values::number);
     }
+    let timeout = section.get(START_TIMEOUT).or_else(|| section.get("master_start_timeout"));
+    reading.take(START_TIMEOUT, timeout, values::number);
     for (name, parse) in LENIENT {
         take_leniently(name, section.get(name), parse, reading);
     }

@@ -1,12 +1,13 @@
 //! Reads the directives of Redis and Sentinel as they do (config.c and sentinel.c), also within charts and manifests.
 
+use super::variables;
 use crate::formats::configuration::{Node, Syntax};
 use crate::systems::reading::{COPIES, Parse, Reading, VOTERS, machines, pods, whole_number};
 use crate::systems::server_file::Seats;
 
-const DOWN_AFTER: &str = "down-after-milliseconds";
-const FAILOVER_TIMEOUT: &str = "failover-timeout";
-const QUORUM: &str = "quorum";
+pub(super) const DOWN_AFTER: &str = "down-after-milliseconds";
+pub(super) const FAILOVER_TIMEOUT: &str = "failover-timeout";
+pub(super) const QUORUM: &str = "quorum";
 
 /// The flags of a server with data, with all their names.
 const OF_DATA: [(&str, &str, Parse); 5] = [
@@ -27,11 +28,14 @@ fn word(text: &str, known: &[&str]) -> Option<String> {
 }
 
 pub(super) fn read(documents: &[Node], reading: &mut Reading) {
+    variables::read(documents, reading);
     for document in documents {
         let is_chart = |values: &&Node| {
             values.at("sentinel.config").is_some()
                 || values.at("sentinel.quorum").is_some()
                 || values.at("sentinel.enabled").is_some()
+                || ["standalone", "replication"].contains(&values.text_at("architecture"))
+                    && values.any("master replica").is_some()
         };
         if document.text_at("kind") == "RedisFailover" {
             operator(document, reading);
@@ -66,6 +70,12 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
             (QUORUM, "sentinelquorum"),
         ],
     );
+
+    // The file of a server says nothing of any Sentinel.
+    if ![QUORUM, DOWN_AFTER, VOTERS].iter().any(|flag| reading.flags.contains_key(flag)) {
+        reading.unknown(DOWN_AFTER, "");
+        reading.report("No file shows a Sentinel, and without one nothing fails over.".to_owned());
+    }
 
     let has_no_log =
         reading.value("appendonly") == Some("no") || !reading.flags.contains_key("appendonly");
@@ -187,9 +197,14 @@ fn chart(values: &Node, reading: &mut Reading) {
 
     let mut defaults = vec![(COPIES, "3"), (QUORUM, "2")];
     if is_bitnami {
-        if values.text_at("sentinel.enabled") != "true" {
+        if values.text_at("architecture") == "standalone" {
             reading.refuse(
-                values.at("sentinel.enabled").unwrap_or(values),
+                values.get("architecture").unwrap_or(values),
+                "one pod without a replica never fails over: write replication, and set sentinel.enabled",
+            );
+        } else if values.text_at("sentinel.enabled") != "true" {
+            reading.refuse(
+                values.at("sentinel.enabled").or(values.get("architecture")).unwrap_or(values),
                 "without sentinel.enabled, this chart never fails over: set it to true",
             );
         }
@@ -254,6 +269,7 @@ fn operator(manifest: &Node, reading: &mut Reading) {
     monitor(&lines("spec.sentinel.customConfig"), reading);
     if manifest.children_at("spec.sentinel.customConfig").is_empty() {
         reading.default(DOWN_AFTER, manifest, "5000");
+        reading.default(FAILOVER_TIMEOUT, manifest, "10000");
     }
 
     reading.file.seats = Seats::OwnMachines;
