@@ -8,6 +8,7 @@ mod request;
 mod cases;
 mod system;
 mod grid;
+mod cause;
 mod screen;
 #[cfg(feature = "charts")]
 mod folder;
@@ -20,13 +21,20 @@ use self::grid::{Grid, Row};
 pub(crate) use self::request::Request;
 use self::system::System;
 use crate::base::error::Error;
+use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::cli::{Format, SweepArgs};
 use crate::findings::status::Status;
+use crate::load::open::runs_for_rare_paths;
 use crate::runs::plan::Plan;
-use crate::study::further::MOST_WORK;
 use crate::study::latency::LatencyAfter;
 use crate::study::run::Runner;
+
+/// The seeds that every case gets, unless the user gives some. They show which cases are worth more.
+const FIRST_SEEDS: Seeds = Seeds::Range(0, 2);
+
+/// The runs of a cell if no limit depends on its worst one.
+const RUNS_WITHOUT_LIMIT: u64 = 40;
 
 fn usage(message: String, next: &str) -> Error {
     Error::Usage { message, next: next.to_owned() }
@@ -52,14 +60,17 @@ pub(crate) fn review(
         designs.push(design);
         scenarios.push(scenario);
     }
-    let study = grid::study(request, &designs, Plan::new(scenarios, args.seeds.clone())?);
+    let chooses_seeds = args.seeds.is_none() && !system.written.has("sweep.seeds");
+    let seeds = if chooses_seeds { Some(FIRST_SEEDS) } else { args.seeds.clone() };
+    let study = grid::study(request, &designs, Plan::new(scenarios, seeds)?);
 
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let chooses_seeds = args.seeds.is_none() && !system.written.has("sweep.seeds");
+    let has_limit = request.rto.or(request.rpo).is_some();
+    let of_cell =
+        if has_limit { runs_for_rare_paths(&study.plan.points[0]) } else { RUNS_WITHOUT_LIMIT };
     if args.dry_run {
-        let further = format!(
-            "where outages vary widely, further runs take up to {MOST_WORK} times as long again"
-        );
+        let further =
+            format!("each cell that has not failed by then gets up to {of_cell} further runs");
         let estimate = study.estimate(jobs)?.with_line(chooses_seeds.then_some(further));
         return estimate.print(format == Format::Json, terminal).map(|()| 0);
     }
@@ -67,7 +78,7 @@ pub(crate) fn review(
     let runner = Runner::new(jobs, terminal);
     let mut runs = study.run(&runner, &mut LatencyAfter)?;
     if chooses_seeds {
-        study.run_further(&runner, &mut runs)?;
+        study.run_further(&runner, &mut runs, of_cell)?;
     }
     let results = study.judge(&runs);
 

@@ -86,6 +86,19 @@ pub(crate) enum Caveat {
     },
     /// The nodes are real programs, whose instructions take no virtual time.
     InstantComputing,
+    /// A limit is met, but only under the choices that were assumed in place of these.
+    Untried {
+        choices: Vec<String>,
+    },
+    /// A limit is met because no vote of the Sentinels has split, which costs so many milliseconds.
+    UnseenSplit {
+        millis: u64,
+    },
+    /// A limit of the user's is met by any harm that is large enough.
+    HarmlessBound {
+        #[serde(skip)]
+        figure: &'static str,
+    },
     /// A load has too few requests to tell whether it is sustained.
     LoadTooShort,
     /// A run draws so many delays from a measured table, of which about one exceeds `met`.

@@ -25,7 +25,7 @@ use self::limits::{metric, rate_would_tell, within, without_recovery};
 use self::unjudged::{judged, longer_horizon, property_text, rate_text};
 use super::status::Status;
 pub use crate::base::numbers::number;
-use crate::load::expect::{Claim, Expectation, Share};
+use crate::load::expect::{Claim, Expectation, Share, Stat};
 use crate::load::point::Point;
 
 /// How the note of a limit begins that no length of the run could meet.
@@ -273,8 +273,15 @@ fn at_point(claim: &Claim, aggregate: &Aggregate) -> Found {
             if let Some(found) = max.and_then(|_| without_recovery(of.name, aggregate, *stat)) {
                 return found;
             }
-            let found = metric(of.name, aggregate, *stat, [*min, *max]);
-            let values = aggregate.samples.get(of.name).map_or(0, Vec::len) as u64;
+            let mut found = metric(of.name, aggregate, *stat, [*min, *max]);
+            let sample = aggregate.samples.get(of.name).map_or(&[][..], Vec::as_slice);
+            let values = sample.len() as u64;
+
+            // The worst run alone does not tell a rare slow path from the usual one.
+            let above = sample.iter().filter(|seen| max.is_some_and(|it| seen.value > it)).count();
+            if *stat == Stat::Max && above > 0 && 2 * above < sample.len() {
+                found = found.with_note(&format!(" ({above} of {values} runs exceed the limit)"));
+            }
             let (missing, runs) = (aggregate.runs.saturating_sub(values), aggregate.runs);
             if missing == 0 || values == 0 {
                 return found;

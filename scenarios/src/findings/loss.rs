@@ -3,6 +3,7 @@
 use records::aggregate::Aggregate;
 use sim_core::fault::{self, Exit, Fault, FaultSpec};
 use sim_core::meaning::Described;
+use sim_core::placement::Placement;
 use sim_core::target::Target;
 use sim_core::time::Duration;
 
@@ -117,6 +118,20 @@ impl Loss {
             Self::All => f64::INFINITY,
         }
     }
+}
+
+/// For how long clients that were cut off had writes acknowledged that were then lost, in the worst run. Unlike clients
+/// that get errors, they cannot know that they should go elsewhere, so this is an outage of the service.
+pub(crate) fn misled_millis(point: &Point, aggregate: &Aggregate) -> f64 {
+    let spans = aggregate.samples.get(LOST_SPAN).into_iter().flatten();
+    let longest = spans.map(|seen| seen.value).fold(0.0, f64::max);
+    if longest == 0.0 || !Placement::matters_in(point.simulation.setup()) {
+        return 0.0;
+    }
+    // The writes within the lag were made before the cut.
+    let has_lag = point.simulation.programs().is_none();
+    let lag = if has_lag { Copies::of(point).lag.as_millis_f64() } else { 0.0 };
+    (longest - lag).max(0.0)
 }
 
 const fn is_wipe(spec: &FaultSpec) -> bool {

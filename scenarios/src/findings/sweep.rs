@@ -15,9 +15,11 @@ use super::overload::{is_overloaded, keeps_up};
 use super::status::Status;
 use super::untested::{self, Untested};
 use crate::base::diagnostic::clean;
+use crate::findings::evaluate::watch::Watched;
 use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail};
 use crate::load::expect::{Claim, Expectation, RPO, Share, Stat};
 use crate::load::label::Labels;
+use crate::load::open::{costly_split, untried};
 use crate::load::point::Point;
 use crate::runs::backlog::are_many;
 use crate::runs::plan::Section;
@@ -418,12 +420,48 @@ impl<'a> Findings<'a> {
         Some(Unserved::Overloaded { point })
     }
 
+    /// What the user's limits on a service do not cover, although they are met.
+    fn caveats_of_limits(&self) -> Vec<Caveat> {
+        let mut all = Vec::new();
+        for check in self.checks.iter().filter(|check| check.answer == Answer::Holds) {
+            let point = &self.plan.points[check.point];
+            let Claim::Metric { metric, min, max, .. } = *check.claim else { continue };
+            let watched = Watched::of(metric.name);
+            let is_users = point.derived.written.iter().any(|key| key == "expect");
+            if !is_users || watched == Watched::Other {
+                continue;
+            }
+
+            let limits_harm = |claim: &Claim| {
+                matches!(*claim, Claim::Metric { metric: own, min, max, .. }
+                    if own.name == metric.name && if watched == Watched::Availability { min } else { max }.is_some())
+            };
+            let caveat =
+                if min.or(max).is_some() && !self.checks.iter().any(|it| limits_harm(it.claim)) {
+                    Some(Caveat::HarmlessBound { figure: metric.name })
+                } else {
+                    let choices = untried(point);
+                    (!choices.is_empty()).then_some(Caveat::Untried { choices })
+                };
+            all.extend(caveat.filter(|it| !all.contains(it)));
+
+            let failovers = self.aggregates[check.point].samples.get(super::loss::FAILOVER);
+            let has_failover =
+                watched == Watched::Outage && failovers.is_some_and(|it| !it.is_empty());
+            let cost = max.filter(|_| has_failover).and_then(|limit| costly_split(point, limit));
+            let split = cost.map(|millis| Caveat::UnseenSplit { millis: millis as u64 });
+            all.extend(split.filter(|it| !all.contains(it)));
+        }
+        all
+    }
+
     fn find_caveats(&self, leading: &[Estimate]) -> Vec<Caveat> {
         let Self { plan, aggregates, .. } = *self;
         let mut all = Vec::new();
         if aggregates.iter().all(|aggregate| !aggregate.checks_liveness) {
             all.push(Caveat::LivenessUnchecked);
         }
+        all.extend(self.caveats_of_limits());
         all.extend(caveat::not_guaranteed(aggregates));
         all.extend(caveat::of_settings(plan.points));
         all.extend(caveat::of_presets(plan.points, aggregates));

@@ -10,6 +10,7 @@
 pub(crate) mod baselines;
 pub(crate) mod units;
 mod values;
+mod limits;
 mod inherited;
 mod overrides;
 
@@ -106,6 +107,13 @@ impl Arguments {
         self.expand_flags(subject);
         assert_eq!(self.words.len(), self.spans.len(), "each word can be quoted");
 
+        let texts = self
+            .spans
+            .iter()
+            .map(|it| it.first().map_or("", |span| &self.typed.text[span.clone()]));
+        limits::refuse_harmless(&self.words, &Vec::from_iter(texts))?;
+        let limit = limits::longest(&self.words, subject.first);
+
         let mut values = Values::new(&self.words, subject.first, subject.vocabulary);
         let mut clashes = Vec::new();
         for (word, spans) in self.words.iter_mut().zip(&self.spans) {
@@ -113,7 +121,11 @@ impl Arguments {
             let text = spans.first().map_or("", |span| &self.typed.text[span.clone()]);
             let is_short = !text.split('=').next().is_some_and(|key| key.contains('.'));
 
+            let lacks_length = word.lacks("for");
             word.fill_in(subject.has_leader);
+            if let Some(limit) = limit.filter(|_| lacks_length) {
+                clashes.extend(limits::outlast(word, limit));
+            }
             word.find_section(subject.first, subject.vocabulary)?;
             if let [protocol] = subject.protocols
                 && subject.is_one_scenario

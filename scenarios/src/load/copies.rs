@@ -56,8 +56,12 @@ pub(crate) fn leader(point: &Point) -> NodeId {
 
 impl Copies {
     pub(crate) fn of(point: &Point) -> Self {
-        let (resolved, setup) = (point.resolved(), point.simulation.setup());
-        let protocol = &resolved["protocol"];
+        Self::with(point, &point.resolved()["protocol"])
+    }
+
+    /// The same under other settings of its protocol.
+    pub(crate) fn with(point: &Point, protocol: &Json) -> Self {
+        let (load, setup) = (serde_json::json!(point.simulation.load()), point.simulation.setup());
         let all = Vec::from_iter(
             setup.cluster().nodes().filter(|node| !nodes(&protocol["without_data"]).contains(node)),
         );
@@ -73,10 +77,10 @@ impl Copies {
             lag,
         };
 
-        let levels =
-            resolved["workload"]["write_levels"].as_object().filter(|levels| !levels.is_empty());
+        let levels = load["write_levels"].as_object().filter(|levels| !levels.is_empty());
         if point.simulation.controller().is_some() {
-            copies.wait_for_backups(leader(point), protocol);
+            let primary = NodeId(number(&protocol["first_leader"]).unwrap_or(0) as u32);
+            copies.wait_for_backups(primary, protocol);
         } else if let Some(levels) = levels {
             // On a ring of tokens, the zones of a region are one data centre.
             let mut regions: BTreeMap<&str, Vec<NodeId>> = BTreeMap::new();

@@ -79,7 +79,6 @@ pub(crate) fn time(text: &str) -> Result<f64, String> {
 }
 
 /// The upper limit of a phrase such as `max<30s`, in milliseconds. That of `<` is the number next below.
-#[cfg(feature = "command-line")]
 pub(crate) fn upper_time(phrase: &str) -> Result<f64, String> {
     let wrong = || "write an upper limit".to_owned();
     let (_, limits) = super::phrase::comparison(phrase).ok_or_else(wrong)?;

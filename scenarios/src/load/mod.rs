@@ -31,6 +31,7 @@ pub(crate) mod template;
 pub(crate) mod need;
 pub mod point;
 pub(crate) mod leading_voter;
+pub(crate) mod open;
 pub(crate) mod identity;
 pub(crate) mod label;
 pub(crate) mod copies;

@@ -17,7 +17,7 @@ use sim_core::fault::FaultKind;
 use sim_core::settings::Settings;
 
 use crate::base::diagnostic::{Diagnostic, draw};
-use crate::base::document::{table, take, text_of};
+use crate::base::document::{items, table, take, text_of};
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::sources::Sources;
@@ -35,6 +35,7 @@ use crate::load::exclude;
 use crate::load::expect::{self, Expectation};
 use crate::load::grid::{self, Axis};
 use crate::load::layers::{Chain, LayerError, apply_set, extended, key_of};
+use crate::load::open::runs_for_rare_paths;
 use crate::load::panels;
 use crate::load::point::{self, Point, plain};
 use crate::load::variant::Variant;
@@ -114,6 +115,23 @@ fn asks_for_shares(root: &Settings, points: &[Point]) -> bool {
     root.get("sweep").is_none_or(|sweep| sweep.get("seeds").is_none())
         && points.iter().all(has_truth)
         && pairs.sum::<u64>() <= MOST_PAIRS
+}
+
+/// Whether a limit on every run of a simulated service could be missed by a slow failover, and no seeds are given.
+fn asks_for_rare_paths(root: &Settings, points: &[Point]) -> bool {
+    let is_maximum = |table: &Settings| {
+        table.get("stat").and_then(text_of) == Some("max")
+            && table.get("max").or(table.get("below")).is_some()
+    };
+    let can_fail_over = |point: &Point| {
+        let simulation = &point.simulation;
+        point.entry.about.is_service
+            && simulation.programs().is_none()
+            && !simulation.setup().faults.is_empty()
+    };
+    root.at("sweep.seeds").is_none()
+        && root.get("expect").is_some_and(|all| items(all).iter().any(is_maximum))
+        && points.iter().any(can_fail_over)
 }
 
 /// The profile that stands for a tenth of the seeds, where a scenario has none of its name.
@@ -471,6 +489,10 @@ fn read(
     identity::tell_apart(&mut points);
     let is_command = shown.starts_with(catalog::PROTOCOL) || is_mechanism;
     let seeds = if is_command && asks_for_shares(&root, &points) { SEEDS_OF_SHARES } else { seeds };
+    let is_users = written.iter().any(|key| key == "expect");
+    let of_search = (is_users && asks_for_rare_paths(&root, &points)).then_some(&points);
+    let runs = of_search.into_iter().flatten().map(runs_for_rare_paths).max();
+    let seeds = runs.map_or(seeds, |runs| Seeds::Range(0, runs));
     // A run of a curve has many thousands of requests.
     let is_single = curve::is_asked(&root) && root.at("sweep.seeds").is_none();
     let seeds = if is_single { Seeds::Range(0, 1) } else { seeds };

@@ -221,6 +221,11 @@ impl Word {
         fault
     }
 
+    /// Whether it is a fault without this key.
+    pub(crate) fn lacks(&self, key: &str) -> bool {
+        matches!(self, Self::Fault { keys, varied } if !keys.contains_key(key) && varied.iter().all(|(own, _)| own != key))
+    }
+
     /// Gives a fault its default keys. `has_leader` is called only if one of these would name the leader.
     pub(crate) fn fill_in(&mut self, has_leader: impl FnOnce() -> bool) {
         self.add_defaults(has_leader);

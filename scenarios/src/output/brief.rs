@@ -14,7 +14,9 @@ use serde::{Deserialize, Serialize};
 
 use super::deployment;
 use super::screen::{Block, Screen};
+use crate::base::diagnostic::clean;
 use crate::base::error::Error;
+use crate::base::values::{plain, text};
 use crate::load::point::Point;
 
 /// The file in the folder of a sweep. Only `synod report` reads it.
@@ -83,6 +85,24 @@ pub(crate) fn spelled(text: &str) -> String {
     text.split_inclusive(|letter| !is_letter(letter)).map(spell).collect()
 }
 
+/// Lists what a server's files say, unless the scenario extends none.
+pub(crate) fn own_settings(points: &[Point], page: &mut Writer) {
+    let Some(point) = points.first() else { return };
+    let (document, file) = (point.document(), &point.derived.server_file);
+    let mut all = Vec::new();
+    for (path, value) in crate::load::flags::written(&document) {
+        let name = path.split_once('.').map_or(path.as_str(), |(_, name)| name);
+        all.push(clean(&format!("{name} = {}", text(&plain(value)))));
+    }
+    let counts = [("copies", file.copies), ("machines", file.machines), ("voters", file.voters)];
+    all.extend(counts.into_iter().filter_map(|(name, count)| Some(format!("{name} = {}", count?))));
+
+    if !all.is_empty() {
+        page.heading("Which settings are yours?");
+        page.list(&all);
+    }
+}
+
 impl Brief {
     pub(crate) fn write(&self, dir: &Path) -> Result<(), Error> {
         let text =
@@ -129,7 +149,7 @@ impl Brief {
         Ok(Pictures { run, answer: answer?, setup: setup?, sensitivity })
     }
 
-    /// Begins a page: question, verdict, table, chart, set-up, assumptions, failure and command.
+    /// Begins a page: question, verdict, chart, table, set-up, assumptions, failure and command.
     pub(crate) fn page(&self, story: &Story<'_>) -> Result<Writer, Error> {
         let blocks = &self.screen.blocks(true);
         let title = blocks
@@ -141,6 +161,8 @@ impl Brief {
         let has_mark =
             blocks.iter().any(|it| matches!(it, Block::Sentence(mark, _) if mark != " "));
         let mut caveats: Vec<&String> = story.caveats.iter().collect();
+        // The pictures stand right below the verdict.
+        let mut figures = Vec::from_iter(story.pictures.run.iter().chain(&story.pictures.answer));
         for block in blocks {
             match block {
                 Block::Setup(text) | Block::Note(text) => page.note(&spelled(text)),
@@ -148,6 +170,9 @@ impl Brief {
                     if (mark != " " || !has_mark) && !std::mem::replace(&mut has_verdict, true) =>
                 {
                     page.verdict(mark, &spelled(text));
+                    for figure in std::mem::take(&mut figures) {
+                        page.figure(figure)?;
+                    }
                 }
                 Block::Sentence(mark, text) => {
                     let caveat =
@@ -181,7 +206,7 @@ impl Brief {
             }
         }
         caveats.into_iter().for_each(|caveat| page.sentence("!", &spelled(caveat)));
-        for figure in story.pictures.run.iter().chain(&story.pictures.answer) {
+        for figure in figures {
             page.figure(figure)?;
         }
         if let Some(figure) = &story.pictures.setup {
@@ -189,6 +214,7 @@ impl Brief {
             page.figure(figure)?;
         }
         if !story.points.is_empty() {
+            own_settings(story.points, &mut page);
             page.heading("What was assumed?");
             if assumed.is_empty() {
                 page.sentence(

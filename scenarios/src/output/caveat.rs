@@ -94,6 +94,17 @@ impl fmt::Display for Caveat {
                 }
             }
             Self::RealSystem { difference, .. } => f.write_str(difference),
+            Self::Untried { choices } => write!(f, "Not tried: {}.", choices.join("; ")),
+            Self::UnseenSplit { millis } => write!(
+                f,
+                "The limit is met because no vote split. One that does costs {}, twice failover-timeout.",
+                spoken(*millis as f64)
+            ),
+            Self::HarmlessBound { figure } => write!(
+                f,
+                "The limit on {} is on its harmless side, so no result is too bad for it.",
+                plain_words(figure)
+            ),
             Self::LoadTooShort => {
                 write!(
                     f,

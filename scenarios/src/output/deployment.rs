@@ -227,10 +227,10 @@ pub(crate) fn omissions(points: &[Point]) -> Vec<String> {
             crate::base::registry::caveat(entry)?.trim_end_matches('.')
         ))
     });
-    let of_systems = points
-        .iter()
-        .filter_map(|point| point.derived.system)
-        .flat_map(|system| system.differences());
+    let of_systems = points.iter().flat_map(|point| {
+        let runs = crate::findings::real_system::runs(point, None);
+        point.derived.system.map(|system| system.possible_differences(&runs)).unwrap_or_default()
+    });
     distinct(
         limits
             .into_iter()

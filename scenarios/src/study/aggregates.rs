@@ -49,7 +49,7 @@ pub(crate) fn empty(plan: &Plan, also: &[&'static str]) -> Vec<Aggregate> {
             wanted.push(records::outage::VOTERS[0]);
             let has_limit = expectations.iter().any(|it| matches!(it.claim, Claim::Metric { .. }));
             if has_limit && point.entry.about.is_service {
-                wanted.extend([LAST_ANSWER, FIRST_LEADER]);
+                wanted.extend([LAST_ANSWER, FIRST_LEADER, crate::findings::loss::LOST_SPAN]);
             }
             wanted.extend(point.simulation.controller().map(|_| crate::findings::loss::FAILOVER));
         }

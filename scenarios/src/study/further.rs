@@ -1,99 +1,99 @@
-//! Further seeds for the worst cases of each group.
+//! Further runs for each group, which look for its rare slow paths.
 //!
-//! An election takes a second round in one run of ten, and a third in one of a hundred, so the worst of ten runs says
-//! little. A timeout that always expires at the same time needs no more. Runs go where they can still change a maximum.
+//! An election takes a second round in one run of ten, and Sentinel's costs minutes in one of fifty. A few seeds of each
+//! case cannot show that. So the cases of a group that have a failover take turns, each run with a seed of its own.
+//! Nothing is provoked, so these runs also tell how often a path is taken.
 
 use rayon::prelude::*;
 use records::outage::UNAVAILABLE;
 use reports::stats::CensoredSample;
-use sim_core::outcome::{Outcome, Verdict};
+use sim_core::coverage::CoverageMark;
+use sim_core::outcome::Outcome;
 
-use super::Study;
 use super::figure::Outage;
 use super::run::{Runner, Runs};
+use super::{Group, Sought, Study};
 use crate::base::error::Error;
 use crate::base::pool::pool;
+use crate::findings::loss::FAILOVER;
+use crate::findings::status::Status;
 
-/// The most seeds of a case.
-pub(crate) const MOST_SEEDS: u64 = 200;
-
-/// All further runs together have at most so many times the events of the first ones. A bound in events, and not in
-/// seconds, gives the same result on a slow machine.
-pub(crate) const MOST_WORK: f64 = 1.5;
-
-/// The seeds that each case gets in a round.
-const ROUND: u64 = 10;
-
-/// Outages vary widely if the shortest is below this share of the longest.
-const NARROW: f64 = 0.9;
+/// The coverage marks of an election without a winner, among servers and among Sentinels.
+pub(crate) const SPLIT_VOTES: [&str; 2] = [CoverageMark::SPLIT_VOTE.name, "sentinels_split"];
 
 impl Study {
-    /// Adds rounds of runs for as long as some worst case varies widely, and the bounds allow.
-    pub(crate) fn run_further(&self, runner: &Runner<'_>, runs: &mut Runs) -> Result<(), Error> {
-        let plan = &self.plan;
-        let first_new = plan.seeds.get(plan.seeds.len() - 1) + 1;
-        let total = |runs: &Runs| runs.events.iter().sum::<u64>() as f64;
-        let most_events = (1.0 + MOST_WORK) * total(runs);
+    /// Adds runs until each group has `wanted` independent ones, unless its first runs have settled it.
+    pub(crate) fn run_further(
+        &self,
+        runner: &Runner<'_>,
+        runs: &mut Runs,
+        wanted: u64,
+    ) -> Result<(), Error> {
+        let (plan, shared) = (&self.plan, self.plan.seeds.len());
+        let statuses = Vec::from_iter(self.judge(runs).groups.iter().map(|it| it.status()));
+
+        // Groups that share cases share their further runs too.
+        let (mut round, mut counts) = (Vec::new(), vec![0; plan.points.len()]);
+        for (group, status) in self.groups.iter().zip(statuses) {
+            let cases = self.open_cases(group, status, runs);
+            let made: u64 = cases.iter().map(|point| counts[*point]).sum();
+            for turn in (shared + made..wanted).filter(|_| !cases.is_empty()) {
+                let point =
+                    *cases.iter().min_by_key(|point| counts[**point]).expect("there is one");
+                counts[point] += 1;
+                round.push((point, plan.seeds.get(shared - 1) + 1 + turn));
+            }
+        }
+
+        let run = |&(point, seed): &(usize, u64)| {
+            plan.verify.guarded(plan.points[point].simulation.as_ref(), seed)
+        };
         let pool = pool(runner.jobs)?;
-
-        loop {
-            let (mut round, mut events) = (Vec::new(), 0);
-            for point in self.open_cases(runs) {
-                let made = runs.aggregates[point].runs;
-                let first = first_new + made - plan.seeds.len();
-                round.extend((first..first + ROUND).map(|seed| (point, seed)));
-                events += runs.events[point] / made * ROUND;
-            }
-            if round.is_empty() || total(runs) + events as f64 > most_events {
-                return Ok(());
-            }
-
-            let run = |&(point, seed): &(usize, u64)| {
-                plan.verify.guarded(plan.points[point].simulation.as_ref(), seed)
-            };
+        // An outcome has the requests of its run, so only a few are kept at once.
+        for part in round.chunks(64) {
             let outcomes: Vec<Outcome> =
-                pool.install(|| round.par_iter().with_max_len(1).map(run).collect());
-            for ((point, _), outcome) in round.iter().zip(&outcomes) {
+                pool.install(|| part.par_iter().with_max_len(1).map(run).collect());
+            for ((point, _), outcome) in part.iter().zip(&outcomes) {
                 runs.add(self, *point, outcome);
             }
         }
+        Ok(())
     }
 
-    /// The points whose next run may well be the worst of a group, each once.
-    fn open_cases(&self, runs: &Runs) -> Vec<usize> {
-        let mut open = Vec::new();
-        for group in &self.groups {
-            // The shortest, the median and the longest outage of each case that has one.
-            let (mut cases, mut is_settled) = (Vec::new(), false);
-            for &point in &group.points {
-                let aggregate = &runs.aggregates[point];
-                is_settled |= aggregate.count(Verdict::Pass) < aggregate.runs;
-                match Outage::of(&self.plan.points[point], aggregate) {
-                    Outage::Of(longest) => {
-                        let sample =
-                            CensoredSample::new(aggregate.samples[UNAVAILABLE].iter().copied());
-                        let median = sample.median().map_or(longest, |seen| seen.value);
-                        cases.push((
-                            point,
-                            [sample.ended().first().copied().unwrap_or(0.0), median, longest],
-                        ));
-                    }
-                    Outage::None(_) => {}
-                    Outage::Unfinished(_) | Outage::Never(_) => is_settled = true,
-                }
-            }
+    /// The cases of a group in which a slow path could be the worst run.
+    fn open_cases(&self, group: &Group, status: Status, runs: &Runs) -> Vec<usize> {
+        // A group that has failed needs more runs only to tell how often, if chance had a part in it.
+        let has_split = |point: &usize| {
+            let marks = &runs.aggregates[*point].marks;
+            SPLIT_VOTES.iter().any(|name| marks.get(name).is_some_and(|it| it.runs > 0))
+        };
+        let has_failed = status >= Status::Missed && !group.points.iter().any(has_split);
+        if group.sought != Sought::Recovery || has_failed {
+            return Vec::new();
+        }
 
-            let highest_median =
-                cases.iter().map(|(_, [_, median, _])| *median).fold(0.0, f64::max);
-            for (point, [shortest, _, longest]) in cases.into_iter().filter(|_| !is_settled) {
-                let has_room = runs.aggregates[point].runs + ROUND <= MOST_SEEDS;
-                if has_room && longest >= highest_median && shortest < NARROW * longest {
-                    open.push(point);
+        let mut medians = Vec::new();
+        for &point in &group.points {
+            let aggregate = &runs.aggregates[point];
+            match Outage::of(&self.plan.points[point], aggregate) {
+                Outage::Unfinished(_) | Outage::Never(_) => return Vec::new(),
+                Outage::None(_) => medians.push(0.0),
+                Outage::Of(longest) => {
+                    let sample =
+                        CensoredSample::new(aggregate.samples[UNAVAILABLE].iter().copied());
+                    medians.push(sample.median().map_or(longest, |seen| seen.value));
                 }
             }
         }
-        open.sort_unstable();
-        open.dedup();
+
+        let highest = medians.iter().copied().fold(0.0, f64::max);
+        let mut open = Vec::new();
+        for (&point, median) in group.points.iter().zip(medians) {
+            let failovers = runs.aggregates[point].samples.get(FAILOVER);
+            if 2.0 * median >= highest || failovers.is_some_and(|all| !all.is_empty()) {
+                open.push(point);
+            }
+        }
         open
     }
 }

@@ -11,14 +11,16 @@ use super::{Sought, Study};
 use crate::findings::evaluate::unjudged::cut_short;
 use crate::findings::evidence::FailingSeeds;
 use crate::findings::experience::Experience;
-use crate::findings::loss::Loss;
+use crate::findings::loss::{Loss, misled_millis};
 use crate::findings::overload::is_overloaded;
 use crate::findings::panels::Gain;
 use crate::findings::status::Status;
 use crate::findings::sweep::{Findings, undecided_liveness};
 use crate::load::expect::{Claim, Stat};
+use crate::load::label::Labels;
 use crate::load::point::Point;
 use crate::output::check;
+use crate::output::outcome::sentence;
 use crate::systems::difference::{self, Direction, Doubt};
 
 pub(crate) struct Results<'a> {
@@ -74,13 +76,28 @@ impl PointResult<'_> {
 
     /// The runs in which a metric is above zero.
     pub(crate) fn hits(&self, metric: &str) -> u64 {
-        self.aggregate
-            .samples
-            .get(metric)
-            .into_iter()
-            .flatten()
-            .filter(|seen| seen.value > 0.0)
-            .count() as u64
+        self.runs_above(metric, 0.0)
+    }
+
+    pub(crate) fn runs_above(&self, metric: &str, bound: f64) -> u64 {
+        let sample = self.aggregate.samples.get(metric).into_iter().flatten();
+        sample.filter(|seen| seen.value > bound).count() as u64
+    }
+
+    /// The longest outage of any clients, also of those that were cut off.
+    pub(crate) fn longest_of_any_clients(&self) -> f64 {
+        let parts = self.aggregate.samples.keys().filter(|it| records::outage::is_part(it));
+        parts.filter_map(|metric| self.highest(metric)).fold(0.0, f64::max)
+    }
+
+    pub(crate) fn misled_millis(&self) -> f64 {
+        misled_millis(self.point, self.aggregate)
+    }
+
+    /// The worst harm that its clients had, in words.
+    pub(crate) fn harm(&self) -> Option<String> {
+        let experience = Experience::of_point(self.point, self.aggregate);
+        Some(sentence(experience.harms.first()?, &Labels::of(&[])))
     }
 
     /// Whether a share is clearly higher than that of another configuration, with the runs paired by their seeds.

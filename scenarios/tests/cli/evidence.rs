@@ -212,20 +212,19 @@ fn a_limit_that_is_met_states_the_bound_of_its_independent_runs() {
 }
 
 #[test]
-fn a_review_gives_further_seeds_only_to_outages_that_vary() {
+fn a_review_gives_further_seeds_to_the_cells_that_have_not_failed() {
     let desk = Desk::new("evidence-further");
-    let cell = |words: &str| {
-        let line = format!("review {words} layouts=east:3 failures=node");
-        let cell = json(&desk, &line)["layouts"][0]["failures"]["node"].take();
-        (cell["runs"].as_u64().expect("runs"), cell["rto_ms"].as_f64().expect("an outage"))
+    let trials = |words: &str, code: i32| {
+        let line =
+            format!("review raft {words} layouts=east:3 failures=node --no-figures --format json");
+        let said = desk.says(&line, code, "");
+        serde_json::from_str::<serde_json::Value>(&said.out).unwrap()["layouts"][0]["failures"]["node"]["trials"].take()
     };
 
-    let (chosen, further) = (cell("etcd seeds=10"), cell("etcd"));
-    assert_eq!(chosen.0, 10);
-    assert!(further.0 >= 50 && further.1 >= chosen.1, "{further:?}");
-
-    // Its outage is one session timeout in every run.
-    assert_eq!(cell("kafka").0, 10);
+    assert_eq!(trials("rto<5s seeds=3", 0), 3);
+    assert_eq!(trials("think=200ms", 0), 40);
+    assert_eq!(trials("rto<5s", 0), 150);
+    assert_eq!(trials("like=etcd rto<100ms", 12), 2);
 }
 
 #[test]

@@ -205,5 +205,5 @@ fn a_chart_of_a_fault_shows_what_its_title_says() {
 
 #[test]
 fn a_failover_of_sentinels_can_outlast_its_cause() {
-    check(&[("sentinel partition=leader for=5100ms rpo<2s", 12, "rpo")]);
+    check(&[("sentinel partition=leader for=5400ms rpo<2s", 12, "rpo")]);
 }

@@ -92,9 +92,15 @@ fn synchronous_patroni_needs_its_standby_elsewhere() {
 
     let words = "patroni synchronous_mode=on layouts=east:2,west:2,third:witness failures=region rto<45s rpo=0";
     let seeds = size(1, 2);
-    for (tags, code) in
-        sample(2, [("nosync=n1", 0), ("sync_priority=1,1,2,2", 0), ("nosync=n2", 12)])
-    {
+    for (tags, code) in sample(
+        2,
+        [
+            ("nosync=n1 first_leader=n0", 0),
+            ("nosync=n1", 12),
+            ("sync_priority=1,1,2,2 first_leader=n0", 0),
+            ("nosync=n2 first_leader=n0", 12),
+        ],
+    ) {
         review(&format!("{words} seeds={seeds} {tags}"), code);
     }
 }
@@ -263,7 +269,7 @@ fn missing_copies_are_not_called_voters() {
 fn named_zones_belong_to_their_region() {
     let two = review("consul layouts=us-east-1a:3,us-east-1b:2 failures=zone rto<60s seeds=1", 12);
     let reason = two[0]["failures"]["zone"]["reason"].to_string();
-    assert!(reason.contains("2 of 5 voters remain (target: us-east-1a)"), "{reason}");
+    assert!(reason.contains("2 of 5 voters remain (target: us-east-1a"), "{reason}");
     if !is_whole_range() {
         return;
     }

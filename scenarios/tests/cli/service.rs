@@ -400,7 +400,7 @@ fn a_client_that_waits_cannot_improve_the_availability() {
     says(
         "service-closed",
         &[
-            (&format!("{line} availability<50%"), 0, "Limit met"),
+            (&format!("{line} availability=max<50%"), 0, "Limit met"),
             (&format!("{line} availability>30%"), 0, "Limit met"),
         ],
     );

@@ -71,8 +71,8 @@ fn the_page_tells_the_story_in_order() {
     for part in [
         "<h1>How does raft behave in 3 regions under crash faults?",
         "PASS: safety and liveness held",
-        "<table class=\"result\"",
         "id=\"fig-summary\"",
+        "<table class=\"result\"",
         "sao-paulo",
         "id=\"fig-setup\"",
         "crash frankfurt, permanently",

@@ -359,7 +359,7 @@ fn several_files_are_one_cluster_in_every_output() {
     let desk = Desk::new("system-files-together");
     desk.put(
         "a.properties",
-        format!("{BROKER}default.replication.factor=3\nssl.key.password=hunter2"),
+        format!("{BROKER}default.replication.factor=3\ncontroller.quorum.voters=1@a,2@b,3@c\nssl.key.password=hunter2"),
     );
     desk.put("b.properties", "bootstrap.servers=a:1\nacks=all");
     let review = "review a.properties b.properties rto<60s rpo=0 layouts=a:3 failures=node seeds=1";

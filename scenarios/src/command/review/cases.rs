@@ -5,8 +5,7 @@ use sim_core::id::NodeId;
 use sim_core::time::{Duration, DurationRange};
 
 use super::request::{Failure, Level, Request};
-use crate::load::copies::{self, Copies};
-use crate::load::leading_voter::{Choices, IN_LABEL, LEADING_VOTER};
+use crate::load::open::{Open, Roles, Shard};
 use crate::load::placement::PLACEMENT;
 use crate::load::point::Point;
 use crate::load::written::Written;
@@ -14,6 +13,9 @@ use crate::systems::deployment::{Deployment, Machine, Region, nodes};
 
 /// The label of the cases without a fault.
 pub(super) const NO_FAILURE: &str = "none";
+
+/// What stands in a label before the time of its fault.
+const AT: &str = ", at ";
 
 /// One point of a layout's scenario.
 #[derive(Clone)]
@@ -24,6 +26,8 @@ pub(super) struct Case {
     pub(super) label: String,
     /// The nodes that are lost or cut off.
     pub(super) hit: Vec<NodeId>,
+    /// The node that leads when they are.
+    pub(super) leader: NodeId,
     settings: Json,
 }
 
@@ -32,17 +36,29 @@ fn joined(nodes: &[NodeId]) -> String {
 }
 
 impl Case {
-    fn with(&self, words: &str, path: &str, value: Json) -> Self {
-        let mut case = Self { label: format!("{}, {words}", self.label), ..self.clone() };
-        case.settings[path] = value;
+    fn with(&self, roles: &Roles) -> Self {
+        let label = [std::slice::from_ref(&self.label), &roles.words].concat().join(", ");
+        let mut case = Self { label, leader: roles.leader(), ..self.clone() };
+        for (key, value) in &roles.settings {
+            case.settings[format!("protocol.{key}")] = value.clone();
+        }
         case
+    }
+
+    /// Its label without the time of its fault.
+    pub(super) fn choices(&self) -> String {
+        self.label.rsplit_once(AT).map_or(&*self.label, |(choices, _)| choices).to_owned()
+    }
+
+    /// The value of its label `failure`.
+    pub(super) fn failure(&self) -> String {
+        let failures = Vec::from_iter(self.failures.iter().map(|failure| failure.word())).join("/");
+        if failures.is_empty() { NO_FAILURE.to_owned() } else { failures }
     }
 
     /// As an entry of `[[sweep.point]]`.
     pub(super) fn point(&self) -> Json {
-        let failures = Vec::from_iter(self.failures.iter().map(|failure| failure.word())).join("/");
-        let failure = if failures.is_empty() { NO_FAILURE } else { &failures };
-        json!({ "where": { "failure": failure, "target": self.label }, "set": self.settings })
+        json!({ "where": { "failure": self.failure(), "target": self.label }, "set": self.settings })
     }
 }
 
@@ -53,58 +69,39 @@ pub(super) fn home(region: &Region) -> Option<(NodeId, &str)> {
         .find_map(|zone| Some((zone.machines.iter().find(|it| it.has_clients)?.node, &*zone.site)))
 }
 
-/// The cases that measure the latency beside the leader. A cluster that elects its leader may do so in any region.
-fn without_failure(healthy: &Point, written: &Written) -> Vec<Case> {
-    const FIRST_LEADER: &str = "protocol.first_leader";
-    let (deployment, first) = (&healthy.derived.deployment, copies::leader(healthy));
-    let elects = healthy.simulation.controller().is_none()
-        && healthy.resolved()["protocol"]["first_leader"].is_number()
-        && !written.has(FIRST_LEADER);
-
-    let mut leaders = vec![first];
-    if elects {
-        leaders.extend(deployment.regions[1..].iter().filter_map(home).map(|(node, _)| node));
-    }
-    let mut cases = Vec::new();
-    for leader in leaders {
-        let zone = deployment.zones().find(|zone| nodes(&zone.machines).contains(&leader));
-        let (label, settings) = match zone.filter(|_| !written.has(PLACEMENT)) {
-            Some(zone) => (format!("clients in {}", zone.site), json!({ PLACEMENT: [zone.site] })),
-            None => ("clients as placed".to_owned(), json!({})),
+/// The cases that measure the latency beside each leader that has clients.
+fn without_failure(open: &Open<'_>, written: &Written) -> Vec<Case> {
+    let (deployment, mut cases) = (&open.point.derived.deployment, Vec::new());
+    for roles in open.without_failure() {
+        let leader = roles.leader();
+        let is_it = |machine: &Machine| machine.node == leader && machine.has_clients;
+        let zone = deployment.zones().find(|zone| zone.machines.iter().any(is_it));
+        let (label, settings) = match zone {
+            None if !cases.is_empty() => continue,
+            Some(zone) if !written.has(PLACEMENT) => {
+                (format!("clients in {}", zone.site), json!({ PLACEMENT: [zone.site] }))
+            }
+            _ => ("clients as placed".to_owned(), json!({})),
         };
-        let case = Case { failures: Vec::new(), label, hit: Vec::new(), settings };
-        cases.push(if leader == first {
-            case
-        } else {
-            case.with(&format!("leader {leader}"), FIRST_LEADER, json!(leader.0))
-        });
+        let case = Case { failures: Vec::new(), label, hit: Vec::new(), leader, settings };
+        cases.push(case.with(&roles));
     }
     cases
 }
 
 /// `healthy` is the layout without a fault.
-pub(super) fn of(request: &Request, healthy: &Point, written: &Written) -> Vec<Case> {
-    let (deployment, copies) = (&healthy.derived.deployment, Copies::of(healthy));
+pub(super) fn of(
+    request: &Request,
+    healthy: &Point,
+    written: &Written,
+    shard: Option<&Shard>,
+) -> Vec<Case> {
+    let is_leader_fixed = written.has("protocol.first_leader");
+    let open = Open { point: healthy, is_leader_fixed, shard };
 
-    // The latency is measured with the standbys in each region in turn.
-    let mut all = Vec::new();
-    let mut choices = Vec::from_iter(
-        deployment
-            .regions
-            .iter()
-            .flat_map(|region| copies.extreme_standbys(&nodes(region.machines()))),
-    );
-    choices.sort();
-    choices.dedup();
-    for case in without_failure(healthy, written) {
-        all.extend(with_standbys(case, &choices, healthy));
-    }
-
+    let mut all = without_failure(&open, written);
     for case in targets(request, healthy, written) {
-        let choices = copies.extreme_standbys(&case.hit);
-        for case in with_standbys(case, &choices, healthy) {
-            all.extend(with_leading_voters(case, healthy));
-        }
+        all.extend(open.under_failure(&case.hit).iter().map(|roles| case.with(roles)));
     }
     let has_times = ["horizon", "workload.until"].iter().any(|path| written.has(path));
     if has_times || healthy.simulation.controller().is_none() {
@@ -136,13 +133,12 @@ fn with_times(cases: Vec<Case>, request: &Request, healthy: &Point) -> Vec<Case>
     let until_noticed =
         time("session").max(if counts_backups { time("max_lag") } else { Duration::ZERO });
 
-    let (mut timed, leader) = (Vec::new(), copies::leader(healthy));
-    let mut turn = 0;
+    let (mut timed, mut turn) = (Vec::new(), 0);
     for case in cases {
         let (lasts, turns) = match case.failures[..] {
             [] => (Duration::ZERO, 1),
             // What a cut-off primary still accepts depends on its last heartbeat, and no other case shows that.
-            [Failure::Cut(_), ..] if case.hit.contains(&leader) && protocol["acks"] == 1 => {
+            [Failure::Cut(_), ..] if case.hit.contains(&case.leader) && protocol["acks"] == 1 => {
                 (request.cut, PHASES)
             }
             [Failure::Cut(_), ..] => (request.cut, 1),
@@ -156,7 +152,7 @@ fn with_times(cases: Vec<Case>, request: &Request, healthy: &Point) -> Vec<Case>
                 case.settings["fault"][0]["at"] = json!(at);
             }
             if turns > 1 {
-                case.label += &format!(", at {at}");
+                case.label += &format!("{AT}{at}");
             }
             case.settings["workload.until"] = json!(at.max + lasts + MARGIN);
             timed.push(case);
@@ -214,7 +210,10 @@ fn targets(request: &Request, healthy: &Point, written: &Written) -> Vec<Case> {
             }
             match all.iter_mut().find(|case| case.settings == settings) {
                 Some(same) => same.failures.push(failure),
-                None => all.push(Case { failures: vec![failure], label, hit, settings }),
+                None => {
+                    let failures = vec![failure];
+                    all.push(Case { failures, label, hit, leader: NodeId(0), settings });
+                }
             }
         }
     }
@@ -231,37 +230,4 @@ fn on_both_sides(deployment: &Deployment, hit: &[NodeId]) -> Vec<NodeId> {
         }
     }
     places
-}
-
-/// A case for each choice of standbys, which get a priority above all others.
-fn with_standbys(case: Case, choices: &[Vec<NodeId>], healthy: &Point) -> Vec<Case> {
-    if choices.is_empty() {
-        return vec![case];
-    }
-    let written = healthy.resolved()["protocol"]["sync_priority"].take();
-    let mut cases = Vec::new();
-    for standbys in choices {
-        let priority = |node: NodeId| {
-            written[node.index()].as_u64().unwrap_or(1) + u64::from(standbys.contains(&node))
-        };
-        let priorities = healthy.simulation.setup().cluster().nodes().map(priority).collect();
-        cases.push(case.with(
-            &format!("standby {}", joined(standbys)),
-            "protocol.sync_priority",
-            priorities,
-        ));
-    }
-    cases
-}
-
-/// A case in which the failure takes the leader of the controller, and one in which it does not.
-fn with_leading_voters(case: Case, healthy: &Point) -> Vec<Case> {
-    let Some(leaders) = Choices::of(healthy, &case.hit).both(healthy) else { return vec![case] };
-    let mut cases = Vec::new();
-    for leader in leaders {
-        let mut own = Case { label: format!("{}{IN_LABEL}{leader}", case.label), ..case.clone() };
-        own.settings[LEADING_VOTER] = json!(leader.0);
-        cases.push(own);
-    }
-    cases
 }

@@ -1,13 +1,14 @@
 //! The groups of a review, and its grid: the worst case of each layout under each failure.
 
-use records::outage::UNAVAILABLE;
+use records::outage::{CLIENT_OUTAGE, UNAVAILABLE};
 use sim_core::outcome::Metrics;
 
 use super::cases::Case;
-use super::request::Request;
+use super::cause::{self, Cause};
+use super::request::{Failure, Request};
 use super::system::Design;
 pub(super) use crate::findings::loss::Loss;
-use crate::findings::loss::{LOST_SPAN, LOST_WRITES};
+use crate::findings::loss::{FAILOVER, LOST_SPAN, LOST_WRITES};
 use crate::findings::outage::LostQuorum;
 use crate::findings::status::Status;
 use crate::findings::sweep::Findings;
@@ -36,7 +37,19 @@ pub(super) fn study(request: &Request, designs: &[Design], plan: Plan) -> Study 
             groups.push(Group { points, sought: Sought::Recovery });
         }
     }
-    Study { groups, metrics: vec![LOST_WRITES, LOST_SPAN], ..Study::new(plan) }
+    Study {
+        groups,
+        metrics: vec![LOST_WRITES, LOST_SPAN, FAILOVER, CLIENT_OUTAGE],
+        ..Study::new(plan)
+    }
+}
+
+/// What a cut does to the clients on its smaller side. Times are in milliseconds.
+#[derive(Clone, Copy)]
+pub(super) enum CutOff {
+    Wait(f64),
+    /// Their writes are acknowledged, and then lost.
+    Misled(f64),
 }
 
 /// The worst of all cases of a failure. The longest outage and the largest loss may come from different cases.
@@ -57,10 +70,19 @@ pub(super) struct Cell<'a> {
     pub(super) case: &'a Case,
     pub(super) result: &'a PointResult<'a>,
     pub(super) seed: u64,
-    /// The runs of the case that has the fewest. Cases share their seeds, so their runs are not independent.
+    /// Its independent runs. The seeds that all cases share count once.
     pub(super) trials: u64,
+    /// The case with that loss, and its runs.
+    pub(super) lossy: (&'a Case, &'a PointResult<'a>),
+    /// How the clients fared that a cut left without a quorum, if that was worse.
+    pub(super) cut_off: Option<CutOff>,
+    /// Its limits on the outage and on the loss.
+    pub(super) limits: [Option<f64>; 2],
+    /// Why its outage is long or its writes are lost, the worse first.
+    pub(super) causes: Vec<Cause>,
+    /// Any other harm that its guarantees permit.
+    pub(super) harm: Option<String>,
     /// What a case that never recovers lacks.
-    #[cfg_attr(not(feature = "charts"), expect(dead_code, reason = "only the chart shows it"))]
     pub(super) shortfall: Option<String>,
     /// Why it does not recover, or has its status.
     pub(super) reason: Option<String>,
@@ -109,20 +131,36 @@ pub(super) fn widest<'a>(doubts: impl Iterator<Item = &'a Doubt>) -> Option<&'a 
     doubts.max_by(|one, other| real(one).total_cmp(&real(other)))
 }
 
+fn cut_off(group: &GroupResult<'_>, outage: Outage) -> Option<CutOff> {
+    let (Outage::None(others) | Outage::Of(others)) = outage else { return None };
+    let misled = group.points.iter().map(PointResult::misled_millis).fold(0.0, f64::max);
+    let wait = group.points.iter().map(PointResult::longest_of_any_clients).fold(0.0, f64::max);
+
+    let cut = group.points.first()?.point.simulation.setup().faults.first()?.lasts?;
+    if misled > others {
+        Some(CutOff::Misled(misled))
+    } else {
+        (wait >= 0.95 * cut.min.as_millis_f64()).then_some(CutOff::Wait(wait))
+    }
+}
+
 impl<'a> Cell<'a> {
-    /// `case_of` gives the case of a point.
+    /// `case_of` gives the case of a point, and all cases have so many `shared` seeds.
     fn of(
         group: &'a GroupResult<'a>,
+        (request, failure): (&Request, Failure),
+        shared: u64,
         case_of: &dyn Fn(&PointResult<'_>) -> &'a Case,
     ) -> Option<Self> {
         let mut longest = group.points.first()?;
-        let mut loss = Loss::None;
+        let (mut loss, mut lossy) = (Loss::None, longest);
         for result in &group.points {
             if result.outage().is_worse_than(longest.outage()) {
                 longest = result;
             }
-            if result.loss() > loss {
-                loss = result.loss();
+            let own = result.loss();
+            if own > loss {
+                (loss, lossy) = (own, result);
             }
         }
 
@@ -144,7 +182,12 @@ impl<'a> Cell<'a> {
         let latencies =
             group.points.iter().filter_map(|result| result.highest(LatencyAfter::METRIC));
         let longer = Vec::from_iter(group.points.iter().filter_map(PointResult::longer_outage));
-        Some(Self {
+        let mut cell = Self {
+            lossy: (case_of(lossy), lossy),
+            cut_off: cut_off(group, outage).filter(|_| failure.is_cut() && !waits_for_heal),
+            limits: request.limits_under(failure),
+            causes: Vec::new(),
+            harm: worst.harm(),
             longer_outage: widest(longer.iter()).filter(|_| recovers).cloned(),
             waits_for_heal,
             latency: latencies.reduce(f64::max).filter(|_| recovers),
@@ -159,25 +202,42 @@ impl<'a> Cell<'a> {
             case,
             result: longest,
             seed: longest.worst_seed(UNAVAILABLE),
-            trials: group.points.iter().map(PointResult::runs).min()?,
+            trials: shared
+                + group.points.iter().map(|it| it.runs().saturating_sub(shared)).sum::<u64>(),
             shortfall,
             reason: reason.map(|(reason, case)| format!("{reason} (target: {})", case.label)),
-        })
+        };
+        cell.causes = cause::of(&cell, group);
+        Some(cell)
     }
 
-    /// Whether its loss misses a limit, while its outage misses none.
-    pub(super) fn fails_by_loss(&self, request: &Request) -> bool {
-        let is_in_time = matches!(self.outage, Outage::None(millis) | Outage::Of(millis) if request.rto.is_none_or(|limit| millis <= limit));
-        self.status == Status::Missed
-            && is_in_time
-            && request.rpo.is_some_and(|limit| self.loss.millis() > limit)
+    /// Whether its outage misses a limit, or has no end.
+    pub(super) fn is_late(&self) -> bool {
+        match self.outage {
+            Outage::Never(_) => true,
+            Outage::None(millis) | Outage::Of(millis) | Outage::Unfinished(millis) => {
+                self.misses(0, millis)
+            }
+        }
+    }
+
+    pub(super) fn loses_too_much(&self) -> bool {
+        self.misses(1, self.loss.millis())
+    }
+
+    pub(super) fn misleads_too_long(&self) -> bool {
+        matches!(self.cut_off, Some(CutOff::Misled(millis)) if self.misses(0, millis))
+    }
+
+    fn misses(&self, limit: usize, millis: f64) -> bool {
+        self.status >= Status::Missed && self.limits[limit].is_some_and(|most| millis > most)
     }
 
     /// The status that it shows. A layout that never recovers is no choice, although without a limit it is an answer.
     pub(super) fn shown(&self) -> Status {
         if matches!(self.outage, Outage::Never(_)) {
             self.status.max(Status::Missed)
-        } else if self.waits_for_heal {
+        } else if self.waits_for_heal || self.loss != Loss::None {
             self.status.max(Status::Permitted)
         } else {
             self.status
@@ -220,12 +280,15 @@ impl<'a> Grid<'a> {
         let by_layout = results.groups.chunks(1 + request.failures.len());
         for ((design, range), groups) in designs.iter().zip(&plan.ranges).zip(by_layout) {
             let case_of = |result: &PointResult<'_>| &design.cases[result.number - range.start];
+            let cell = |(group, failure): (_, &Failure)| {
+                Cell::of(group, (request, *failure), plan.seeds.len(), &case_of)
+            };
             rows.push(Row {
                 design,
                 points: &plan.points[range.clone()],
                 healthy: &groups[0],
                 write: write_latency(&groups[0]),
-                cells: groups[1..].iter().map(|group| Cell::of(group, &case_of)).collect(),
+                cells: groups[1..].iter().zip(&request.failures).map(cell).collect(),
             });
         }
         let runs = results.findings.iter().map(Findings::runs).sum();

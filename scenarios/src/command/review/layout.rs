@@ -39,6 +39,23 @@ impl Layout {
         Self::read(&Vec::from_iter(parts).join(",")).expect("each region has a node")
     }
 
+    /// The same machines, with each zone as a site of its own.
+    pub(super) fn with_named_zones(self) -> Self {
+        let mut parts = Vec::new();
+        for region in self.deployment(false).regions {
+            for (zone, letter) in region.zones().zip('a'..) {
+                let is_named = zone.site != region.name;
+                let site =
+                    if is_named { zone.site.clone() } else { format!("{}/{letter}", zone.site) };
+                let is_witness = zone.machines.iter().all(|it| !it.has_clients);
+                let size =
+                    if is_witness { "witness".to_owned() } else { zone.machines.len().to_string() };
+                parts.push(format!("{site}:{size}"));
+            }
+        }
+        Self { parts, ..self }
+    }
+
     /// Its machines, without those that a server's file adds for its voters.
     pub(super) fn deployment(&self, has_controller: bool) -> Deployment {
         Deployment::of_layout(&self.parts, has_controller).expect("it was read before")

@@ -17,7 +17,7 @@ use crate::debug::course::Recorder;
 use crate::findings::pictured;
 use crate::load::identity::identity;
 use crate::load::scenario::{Scenario, resolved_point};
-use crate::output::brief::{Brief, Story};
+use crate::output::brief::{Brief, Story, own_settings};
 use crate::output::{deployment, figure, outcome};
 
 /// Writes the chart if one is asked for, and the page unless it is not.
@@ -55,6 +55,7 @@ pub(super) fn write(
         caveats: &[],
         failures: &[],
     })?;
+    own_settings(&grid.plan.points, &mut page);
     page.heading("What was assumed?");
     page.list(&screen::assumed(grid));
     page.heading("What does the model leave out?");
@@ -77,8 +78,9 @@ pub(super) fn write(
         }
         for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
             let Some(cell) = cell else { continue };
-            let summary =
-                format!("{}: {}", grid.request.heading(*failure), screen::figures(cell).join(", "));
+            let (heading, figures) =
+                (grid.request.heading(*failure), screen::figures(cell).join(", "));
+            let summary = format!("{heading}: {figures} (worst: {})", cell.case.choices());
             let name = format!("layout-{number}-{}", failure.word());
             page.fold(&summary, |page| worst_run(page, dir, &name, (scenario, cell)))?;
         }

@@ -11,6 +11,7 @@ use crate::base::error::Error;
 use crate::base::numbers::spoken;
 use crate::load::expect::{as_written, limits};
 use crate::load::limit;
+use crate::load::open::outlasted_by;
 use crate::output::progress::repeatable;
 use crate::systems::deployment::Deployment;
 
@@ -106,6 +107,8 @@ pub(crate) struct Request {
     /// How long a cut lasts.
     pub(super) cut: Duration,
     pub(super) names_cut: bool,
+    /// Whether the system spreads its copies over the zones, if the user has said.
+    pub(super) racks: Option<bool>,
     /// The upper limits, in milliseconds.
     pub(super) rto: Option<f64>,
     pub(super) rpo: Option<f64>,
@@ -125,6 +128,7 @@ impl Request {
             names_failures: false,
             cut: Duration::from_secs(60),
             names_cut: false,
+            racks: None,
             rto: None,
             rpo: None,
             write: None,
@@ -195,6 +199,9 @@ impl Request {
                     layouts.push(layout);
                 }
             }
+            ("racks", switch) => {
+                self.racks = Some(switch.parse().map_err(|_| "write true or false")?);
+            }
             ("failures", names) => {
                 let names = Vec::from_iter(names.split(',').map(str::trim));
                 let named = Failure::ALL.into_iter().filter(|(word, _)| names.contains(word));
@@ -219,6 +226,14 @@ impl Request {
             Failure::Cut(None) => format!("cut {time}"),
             Failure::Cut(Some(level)) => format!("{} cut {time}", level.word()),
         }
+    }
+
+    /// The limits on the outage and the loss under a failure. What lasts as long as a cut would also outlast a longer
+    /// one, so a cut whose length is open is held to the limit that it can break.
+    pub(super) fn limits_under(&self, failure: Failure) -> [Option<f64>; 2] {
+        let is_open = failure.is_cut() && !self.names_cut;
+        let most = if is_open { outlasted_by(self.cut) } else { f64::INFINITY };
+        [self.rto, self.rpo].map(|limit| Some(limit?.min(most)))
     }
 
     /// The limits in words.

@@ -2,13 +2,16 @@
 
 use serde_json::{Value as Json, json};
 
-use super::grid::{Cell, Grid, Loss, Outage, Row, widest};
+use super::grid::{Cell, CutOff, Grid, Loss, Outage, Row, widest};
 use super::request::{Failure, Level};
 use crate::base::numbers::{and, spoken};
+use crate::findings::caveat::Caveat;
 use crate::findings::evaluate::overturned;
+use crate::findings::loss::FAILOVER;
 use crate::findings::real_system::validations;
 use crate::findings::status::Status;
 use crate::load::identity::identity;
+use crate::load::open::costly_split;
 use crate::output::outcome::Mark;
 use crate::output::screen::{Block, Screen};
 use crate::output::verdict::{exceeded, unseen_percent};
@@ -16,10 +19,9 @@ use crate::runs::results::ENGINE;
 use crate::study::result::PointResult;
 
 /// The assumptions of the points that decide a review.
-const DECISIVE: [&str; 8] = [
+const DECISIVE: [&str; 7] = [
     "protocol.voters",
     "protocol.min_in_sync",
-    "protocol.first_leader",
     "loop_wait",
     "witness",
     "network.round_trip",
@@ -49,6 +51,14 @@ pub(super) fn figures(cell: &Cell<'_>) -> [String; 2] {
         Loss::All => "all data lost".to_owned(),
     };
     [outage, loss]
+}
+
+/// What the clients on the smaller side of its cut get.
+pub(super) fn cut_off(cell: &Cell<'_>) -> Option<String> {
+    Some(match cell.cut_off? {
+        CutOff::Wait(_) => "wait out the cut".to_owned(),
+        CutOff::Misled(millis) => format!("misled for {}", spoken(millis)),
+    })
 }
 
 fn rounded(millis: f64) -> String {
@@ -201,73 +211,122 @@ pub(super) fn differences(grid: &Grid<'_>) -> Vec<String> {
     distinct(grid.results.iter().flat_map(|group| &group.points).flat_map(PointResult::differences))
 }
 
+/// A sentence about some cells.
+struct Remark {
+    text: String,
+    /// The layout and the failure of each.
+    places: Vec<[String; 2]>,
+    /// The worst case of the first.
+    case: Option<String>,
+}
+
+/// Why cells are bad. Those of one layout share a sentence if they can, and so do all that pass.
+fn remarks(grid: &Grid<'_>) -> Vec<Remark> {
+    let mut all: Vec<Remark> = Vec::new();
+    for row in &grid.rows {
+        for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
+            let Some(cell) = cell else { continue };
+            let is_bad = !cell.shown().passes();
+            let mut texts = Vec::from_iter(
+                cell.causes.iter().map(|it| (it.sentence(), is_bad.then(|| it.case.clone()))),
+            );
+            // The first sentence names an overload.
+            let is_told = cell.shown() == Status::Permitted && row.is_overloaded()
+                || cell.doubt.is_some()
+                || cell.shortfall.is_some() && cell.shown() == Status::Missed;
+            texts.extend(cell.reason.clone().filter(|_| !is_told).map(|reason| (reason, None)));
+            if texts.is_empty() && cell.shown() == Status::Permitted {
+                texts.extend(cell.harm.as_deref().map(|harm| (uncapitalised(harm), None)));
+            }
+
+            let place = [row.design.layout.name.clone(), grid.request.heading(*failure)];
+            for (text, case) in texts {
+                match all.iter_mut().find(|known| known.text == text && known.case == case) {
+                    Some(known) => known.places.push(place.clone()),
+                    None => all.push(Remark { text, places: vec![place.clone()], case }),
+                }
+            }
+        }
+    }
+    all
+}
+
+fn uncapitalised(sentence: &str) -> String {
+    let mut letters = sentence.chars();
+    letters.next().into_iter().flat_map(char::to_lowercase).chain(letters).collect()
+}
+
+/// Some cells by their layouts: `east:3, node lost and zone lost`.
+fn named(places: &[[String; 2]]) -> String {
+    let mut parts = Vec::new();
+    for same in places.chunk_by(|one, next| one[0] == next[0]) {
+        parts.push(format!(
+            "{}, {}",
+            same[0][0],
+            and(&Vec::from_iter(same.iter().map(|it| &it[1])))
+        ));
+    }
+    parts.join("; ")
+}
+
 /// The reasons and the counts that the cells have no room for.
 fn notes(grid: &Grid<'_>) -> Vec<String> {
-    let (mut notes, mut lags) = (doubts(grid), Vec::new());
+    let mut notes = doubts(grid);
     for row in &grid.rows {
-        // The first sentence names an overload.
         let is_told = |status: Status| status == Status::Permitted && row.is_overloaded();
         let healthy =
             row.healthy.worst().filter(|worst| !is_told(worst.status) && worst.doubt.is_none());
         if let Some(reason) = healthy.and_then(|worst| worst.reason.as_ref()) {
             notes.push(format!("{}, no failure: {reason}.", row.design.layout.name));
         }
+    }
+    for Remark { text, places, case } in remarks(grid) {
+        let case = case.map(|label| format!(" (worst: {label})")).unwrap_or_default();
+        notes.push(format!("{}{case}: {text}.", named(&places)));
+    }
 
-        for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
-            let Some(cell) = cell else { continue };
-            let place = format!("{}, {}", row.design.layout.name, grid.request.heading(*failure));
-            match cell.loss {
-                Loss::All if cell.shown() == Status::Missed => continue,
-                Loss::Lag(millis) => lags.push(spoken(millis)),
-                Loss::Span { writes, .. } => {
-                    notes.push(format!("{place}: up to {writes} acknowledged writes are lost."));
-                }
-                Loss::None | Loss::All => {}
-            }
-            let reason =
-                cell.reason.as_ref().filter(|_| !is_told(cell.shown()) && cell.doubt.is_none());
-            notes.extend(reason.map(|reason| format!("{place}: {reason}.")));
-        }
-    }
-    if !lags.is_empty() {
-        let times = distinct(lags.into_iter()).join(" or ");
-        notes.push(format!(
-            "Last writes: those that no surviving node has yet, taken as those of {times}."
-        ));
-    }
     if grid.request.failures.iter().copied().any(Failure::is_cut) {
-        let clients = "Clients without a quorum wait until a cut ends, and count only if all do.";
+        let clients = "The clients that are cut off count only if all are, or while they are misled: \
+                       their writes are acknowledged, and then lost.";
         notes.push(
             meaning_of_cut(grid).map_or(clients.to_owned(), |cut| format!("{cut} {clients}")),
         );
     }
     notes.extend(bound(grid));
+    notes.extend(unseen_split(grid).map(|caveat| caveat.to_string()));
     notes
+}
+
+/// That a cell with a failover meets its limit only as long as no vote splits.
+pub(super) fn unseen_split(grid: &Grid<'_>) -> Option<Caveat> {
+    let cells = grid.rows.iter().flat_map(|row| row.cells.iter().flatten());
+    let mut met = cells.filter(|cell| cell.shown().passes() && cell.result.hits(FAILOVER) > 0);
+    let cost = met.find_map(|cell| costly_split(cell.result.point, cell.limits[0]?))?;
+    Some(Caveat::UnseenSplit { millis: cost as u64 })
 }
 
 /// How often the limits that are met may still be exceeded.
 fn bound(grid: &Grid<'_>) -> Option<String> {
     grid.request.rto.or(grid.request.rpo)?;
     let cells = grid.rows.iter().flat_map(|row| row.cells.iter().flatten());
-    let met = Vec::from_iter(cells.filter(|cell| cell.shown().passes()));
-
-    let fewest = met.iter().map(|cell| cell.trials).min()?;
+    let fewest = cells.filter(|cell| cell.shown().passes()).map(|cell| cell.trials).min()?;
     if fewest < 2 {
         return Some(exceeded(fewest, ""));
     }
-    let mut text = format!(
-        "With 95 % confidence, a limit that is met is exceeded in fewer than {} % of the failures of each case ({fewest} seeds).",
+    Some(format!(
+        "With 95 % confidence, a limit that is met is exceeded in fewer than {} % of the failures of each cell ({fewest} seeds).",
         unseen_percent(fewest)
-    );
-    if let Some(further) =
-        met.iter().map(|cell| cell.result.runs()).filter(|runs| *runs > fewest).min()
-    {
-        text += &format!(
-            " For the worst cases that got {further} seeds, it is {} %.",
-            unseen_percent(further)
-        );
-    }
-    Some(text)
+    ))
+}
+
+/// The outage, the loss or the clients that are cut off. Each figure that misses a limit has the mark of its cell, and
+/// otherwise the outage has it.
+fn marked(cell: &Cell<'_>, line: usize) -> Option<String> {
+    let [outage, loss] = figures(cell);
+    let text = [Some(outage), Some(loss), cut_off(cell)].into_iter().nth(line)??;
+    let mut misses = [cell.is_late(), cell.loses_too_much(), cell.misleads_too_long()];
+    misses[0] |= misses == [false; 3];
+    Some(if misses[line] { format!("{} {text}", mark(cell.shown())) } else { text })
 }
 
 /// A column for each layout, and for each failure the lines of its outage, its loss and the latency that it leaves.
@@ -288,14 +347,11 @@ fn table(grid: &Grid<'_>, layouts: &[Row<'_>]) -> Vec<Vec<String>> {
                 row.cells[at].as_ref().and_then(text).unwrap_or_else(|| "–".to_owned())
             }));
         };
-        // The mark stands beside the figure that it is about.
-        let marked = |cell: &Cell<'_>, line: usize| {
-            let (text, has_mark) =
-                (&figures(cell)[line], line == usize::from(cell.fails_by_loss(grid.request)));
-            Some(if has_mark { format!("{} {text}", mark(cell.shown())) } else { text.clone() })
-        };
         add(&grid.request.heading(*failure), &|cell| marked(cell, 0));
         add("  data", &|cell| marked(cell, 1));
+        if layouts.iter().any(|row| row.cells[at].as_ref().is_some_and(|it| it.cut_off.is_some())) {
+            add("  cut off", &|cell| marked(cell, 2));
+        }
         add(&format!("  {}", measured(grid)), &latency_after);
     }
     lines
@@ -308,6 +364,10 @@ pub(super) fn of(grid: &Grid<'_>) -> Screen {
     let is_judged =
         !grid.request.limits().is_empty() || status > Status::Permitted || is_overloaded;
     screen.say(if is_judged { mark(status) } else { "→" }, &format!("{}.", finding(grid)));
+
+    if status.passes() && grid.rows.iter().any(|row| !row.shown().passes()) {
+        screen.say(" ", "The exit code ignores a layout that does not recover; a limit such as 'rto<5m' makes it count.");
+    }
 
     // The cells of more layouts would not fit side by side.
     for layouts in grid.rows.chunks(3) {
@@ -355,6 +415,15 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
                 "seed": cell.seed,
                 "runs": cell.result.runs(),
                 "reason": cell.reason,
+                "trials": cell.trials,
+                "cut_off_ms": cell.cut_off.map(|(CutOff::Wait(millis) | CutOff::Misled(millis))| millis),
+                "causes": Vec::from_iter(cell.causes.iter().map(|cause| json!({
+                    "text": cause.sentence(),
+                    "hits": cause.runs.map(|[hits, _]| hits),
+                    "runs": cause.runs.map(|[_, runs]| runs),
+                    "setting": cause.setting,
+                    "case": cause.case,
+                }))),
             });
         }
         layouts.push(json!({

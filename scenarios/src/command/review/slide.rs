@@ -3,15 +3,16 @@
 use reports::plot::summary::{self, Summary};
 use sim_core::outcome::Verdict;
 
-use super::grid::{Grid, Loss, Row};
+use super::cause::Cause;
+use super::grid::{Cell, Grid, Row};
 use super::request::{Failure, Level};
 use super::screen;
 use crate::findings::status::Status;
-use crate::load::copies;
 
 fn sketch(row: &Row<'_>) -> summary::Layout {
     let point = &row.points[0];
     let has_leader = point.resolved()["protocol"]["first_leader"].is_number();
+    let shard = row.design.shard.as_ref().map_or(&[][..], |shard| &shard.machines);
     let mut layout = summary::Layout::default();
     layout.name = row.design.layout.name.replace(',', ", ");
 
@@ -21,10 +22,13 @@ fn sketch(row: &Row<'_>) -> summary::Layout {
             let mut machines = Vec::new();
             for machine in &zone.machines {
                 let mut drawn = summary::Machine::default();
-                drawn.is_primary = has_leader && machine.node == copies::leader(point);
+                drawn.is_primary =
+                    has_leader && row.design.cases.iter().any(|it| it.leader == machine.node);
                 // A store with quorums elects nobody.
-                (drawn.has_data, drawn.votes) =
-                    (machine.has_data, machine.votes && point.entry.problem != "register");
+                (drawn.has_data, drawn.votes) = (
+                    machine.has_data || shard.contains(&machine.node),
+                    machine.votes && point.entry.problem != "register",
+                );
                 machines.push(drawn);
             }
             zones.push((
@@ -38,14 +42,38 @@ fn sketch(row: &Row<'_>) -> summary::Layout {
 }
 
 /// The verdict whose symbol a cell gets, unless it is that of a pass.
-fn symbol(status: Status, waits_for_heal: bool) -> Option<(String, u64)> {
+fn symbol(status: Status) -> Option<(String, u64)> {
     let word = match status {
         _ if status > Status::Undecided => "missed",
         _ if status > Status::Permitted => Verdict::Inconclusive.word(),
-        _ if waits_for_heal => Verdict::Stalled.word(),
+        Status::Permitted => summary::PERMITTED,
         _ => return None,
     };
     Some((word.to_owned(), 0))
+}
+
+/// The two figures of a cell, and below them what else its reader must know.
+fn lines(cell: &Cell<'_>, measured: &str) -> [String; 2] {
+    let [outage, loss] = screen::figures(cell);
+    let cut_off = screen::cut_off(cell).map(|words| format!("cut-off clients {words}"));
+    let cause = cell.causes.first();
+
+    if cell.shown().passes() {
+        let latency = screen::latency_after(cell).map(|time| format!(", then {measured} {time}"));
+        let mut rest = vec![loss + &latency.unwrap_or_default()];
+        rest.extend(cut_off);
+        // A loss within the lag that no limit forbids is no news, and its cause would fill every cell.
+        rest.extend(cause.filter(|it| it.runs.is_some()).map(Cause::on_slide));
+        return [outage, rest.join(" · ")];
+    }
+
+    // What misses a limit comes first.
+    let first = match (cell.is_late(), cell.loses_too_much(), cut_off) {
+        (false, false, Some(cut_off)) if cell.misleads_too_long() => cut_off,
+        (false, true, _) => format!("{loss}, {outage}"),
+        _ => format!("{outage}, {loss}"),
+    };
+    [first, cause.map(Cause::on_slide).unwrap_or_default()]
 }
 
 pub(super) fn chart(grid: &Grid<'_>, rows: &[Row<'_>]) -> Summary {
@@ -60,7 +88,13 @@ pub(super) fn chart(grid: &Grid<'_>, rows: &[Row<'_>]) -> Summary {
     if !grid.request.failures.contains(&Failure::Lost(Level::Region)) {
         notes.push("The loss of a region was not tried.".to_owned());
     }
+    notes.extend(screen::unseen_split(grid).map(|caveat| caveat.to_string()));
     notes.extend(screen::meaning_of_cut(grid));
+    let moves =
+        |row: &Row<'_>| row.design.cases.iter().any(|it| it.leader != row.design.cases[0].leader);
+    notes.extend(
+        rows.iter().any(moves).then(|| "Each marked primary was tried in turn.".to_owned()),
+    );
     if rows.iter().any(|row| row.points[0].derived.deployment.machines().all(|it| !it.votes)) {
         notes.push("Voters that are not drawn run elsewhere, and do not fail here.".to_owned());
     }
@@ -72,26 +106,13 @@ pub(super) fn chart(grid: &Grid<'_>, rows: &[Row<'_>]) -> Summary {
     let measured = screen::measured(grid);
     for row in rows {
         let latency = [format!("{measured} {}", screen::latency(row)), String::new()];
-        let mut cells =
-            vec![("no failure".to_owned(), latency, symbol(row.healthy.status(), false))];
+        let mut cells = vec![("no failure".to_owned(), latency, symbol(row.healthy.status()))];
         for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
             let Some(cell) = cell else { continue };
-            let mut lines = screen::figures(cell);
-            if cell.fails_by_loss(grid.request) {
-                lines.reverse();
-            }
-            lines[1].extend(
-                screen::latency_after(cell).map(|time| format!(" · then {measured} {time}")),
-            );
-            // A cell has room for what remains, but not for what would be needed.
-            if let Some(shortfall) = cell.shortfall.as_ref().filter(|_| cell.loss != Loss::All) {
-                let remaining = shortfall.split_once(", ").map_or(shortfall.as_str(), |it| it.0);
-                lines[1] += &format!(" · {remaining}");
-            }
             cells.push((
                 grid.request.heading(*failure),
-                lines,
-                symbol(cell.shown(), cell.waits_for_heal),
+                lines(cell, measured),
+                symbol(cell.shown()),
             ));
         }
 

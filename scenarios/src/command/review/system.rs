@@ -1,6 +1,7 @@
 //! The system under review, and its scenario in each layout.
 
 use serde_json::{Value as Json, json};
+use sim_core::id::NodeId;
 use sim_core::settings::Origin;
 
 use super::cases::{self, Case, NO_FAILURE};
@@ -13,12 +14,13 @@ use crate::cli::SweepArgs;
 use crate::command::honoured;
 use crate::load::defaults::schemas;
 use crate::load::layers::key_of;
+use crate::load::open::{Shard, outlasting};
 use crate::load::point::{Point, inline};
 use crate::load::regions::LAYOUT;
 use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::written::{CommandDefault, Written};
 use crate::load::{pace, places};
-use crate::systems::deployment::Deployment;
+use crate::systems::deployment::{Deployment, nodes};
 use crate::systems::server_file::ServerFile;
 
 const ROUND_TRIP: &str = "network.round_trip";
@@ -50,6 +52,8 @@ pub(super) struct System<'a> {
     references: &'a [String],
     overrides: Overrides,
     pub(super) written: Written,
+    /// The number of copies that the command line gives a system with more machines than that.
+    typed_copies: Option<u32>,
     /// The protocol or file by itself, since the user's words may need a layout.
     alone: Point,
 }
@@ -64,6 +68,7 @@ pub(super) struct Design {
     pub(super) assumed: Vec<String>,
     /// Whether its clients also read, so that its latency is not that of a write.
     pub(super) has_reads: bool,
+    pub(super) shard: Option<Shard>,
 }
 
 impl Design {
@@ -75,6 +80,28 @@ impl Design {
 fn load(references: &[String], overrides: &Overrides) -> Result<Scenario, Error> {
     let (mut scenarios, _) = scenario::load(references, overrides, Terminal::colours_errors())?;
     Ok(scenarios.swap_remove(0))
+}
+
+/// The limits as entries of `[[expect]]`.
+fn expectations(request: &Request, cases: &[Case]) -> Vec<Json> {
+    const NAMES: [&str; 2] = ["rto", "rpo"];
+    let (mut all, limits) = (Vec::new(), [request.rto, request.rpo]);
+    for (name, limit) in NAMES.into_iter().zip(limits) {
+        all.extend(limit.map(|limit| json!({ name: phrase("max", limit) })));
+    }
+    let of_latency =
+        |it| json!({ "where": { "failure": NO_FAILURE }, "latency": phrase("p50", it) });
+    all.extend(request.write.map(of_latency));
+
+    for case in cases.iter().filter(|case| !case.failures.is_empty()) {
+        let own = request.limits_under(case.failures[0]);
+        for at in (0..NAMES.len()).filter(|at| own[*at] < limits[*at]) {
+            let limit = own[at].map(|limit| phrase("max", limit));
+            let entry = json!({ "where": { "failure": case.failure() }, NAMES[at]: limit });
+            all.extend((!all.contains(&entry)).then_some(entry));
+        }
+    }
+    all
 }
 
 /// Whether a point has a setting from the user, also by a flag of its system.
@@ -103,8 +130,12 @@ impl<'a> System<'a> {
                 EXAMPLE,
             ));
         }
-        let system =
-            Self { references: &args.scenarios, written, overrides, alone: points.swap_remove(0) };
+        let alone = points.swap_remove(0);
+        let factor = counts.iter().rfind(|it| key_of(it) != COPIES[0]);
+        let typed_copies = factor
+            .filter(|_| alone.derived.system.is_some_and(|system| system.has_shards))
+            .and_then(|it| it.rsplit_once('=')?.1.trim_matches('"').parse().ok());
+        let system = Self { references: &args.scenarios, written, overrides, typed_copies, alone };
 
         let entry = system.alone.entry;
         if !["log", "kv", "register"].contains(&entry.problem) {
@@ -118,7 +149,7 @@ impl<'a> System<'a> {
             .into_iter()
             .find(|it| system.written.is_typed(it))
             .or(counts.first().map(|it| key_of(it)))
-            .filter(|_| !has_file);
+            .filter(|_| !has_file && typed_copies.is_none());
         let reserved = RESERVED.into_iter().find(|(path, _)| system.written.has(path));
         if let Some((path, instead)) = typed.map(|path| (path, BY_LAYOUTS)).or(reserved) {
             let key = path.split_once('.').map_or(path, |(_, key)| key);
@@ -149,12 +180,92 @@ impl<'a> System<'a> {
     }
 
     fn copies(&self) -> Option<u32> {
-        self.counts().first().copied().or(self.alone.derived.server_file.copies)
+        let of_file = self.counts().first().copied().or(self.alone.derived.server_file.copies);
+        self.typed_copies.or(of_file)
+    }
+
+    /// The machines with data that its files have, if these are more than the copies.
+    fn machines(&self) -> Option<u32> {
+        let machines = self.alone.derived.server_file.machines?.min(MOST_NODES);
+        (machines > self.copies()?).then_some(machines)
+    }
+
+    fn has_racks(&self, request: &Request) -> bool {
+        request.racks.unwrap_or(self.alone.derived.server_file.racks)
+    }
+
+    /// Whether each node has a part of a ring, so that one run has all placements of the copies.
+    fn has_ring(&self) -> bool {
+        self.alone.entry.problem == "register"
+    }
+
+    /// The layout with all machines that can have a copy, and with the zones that the system knows.
+    fn completed(&self, layout: Layout, request: &Request) -> Result<Layout, Error> {
+        let deployment = layout.deployment(self.alone.simulation.controller().is_some());
+        let (listed, has_racks) = (deployment.copies(), self.has_racks(request));
+        if request.racks.is_some() && !self.alone.derived.system.is_some_and(|it| it.has_shards) {
+            let message = "racks= is for Kafka and Cassandra, which place their copies".to_owned();
+            return Err(usage(message, "the same command without it"));
+        }
+
+        if self.has_ring() && self.copies().is_some_and(|copies| copies < listed) {
+            let names_zones = deployment.sites().len() > deployment.regions.len();
+            if names_zones && !has_racks {
+                let message = format!("{} names zones, which the ring takes as racks", layout.name);
+                let next = "add racks=true if it has these, or else write only the regions";
+                return Err(usage(message, next));
+            }
+            return Ok(if has_racks { layout.with_named_zones() } else { layout });
+        }
+
+        let Some(machines) = self.machines().filter(|it| *it > listed && !has_racks) else {
+            return Ok(layout);
+        };
+        match (&deployment.regions[..], &layout.parts[..]) {
+            ([region], [_]) if region.sites() == [&region.name] => {
+                Ok(Layout { parts: vec![format!("{}:{machines}", region.name)], ..layout })
+            }
+            _ => Err(usage(
+                format!(
+                    "{} has {listed} machines with data, but the file has {machines} and no racks, so its copies \
+                     may be on any of them",
+                    layout.name
+                ),
+                &format!("give layouts= with all {machines}, or add racks=true"),
+            )),
+        }
+    }
+
+    /// The copies of a layout that has more machines; `None` if each has one, or a ring places them.
+    fn shard(&self, layout: &Layout, request: &Request) -> Result<Option<Shard>, Error> {
+        let deployment = layout.deployment(self.alone.simulation.controller().is_some());
+        let listed = deployment.copies();
+        let Some(copies) = self.copies().filter(|copies| *copies != listed) else {
+            return Ok(None);
+        };
+
+        if copies < listed && self.alone.derived.system.is_some_and(|it| it.has_shards) {
+            let machines = nodes(deployment.machines().filter(|it| it.has_data));
+            let shard =
+                Shard { machines, copies: copies as usize, has_racks: self.has_racks(request) };
+            return Ok((!self.has_ring()).then_some(shard));
+        }
+
+        let message =
+            format!("{} has {listed} copies, but the configuration has {copies}", layout.name);
+        let other = if self.typed_copies.is_some() {
+            "change the replication factor".to_owned()
+        } else if self.written.has(ServerFile::KEY) {
+            format!("add nodes={listed} if the same data is really on {listed} nodes")
+        } else {
+            "change the file".to_owned()
+        };
+        Err(usage(message, &format!("give layouts= with that many copies, or {other}")))
     }
 
     pub(super) fn usual_layouts(&self) -> Vec<Layout> {
-        if let Some(copies @ ..=MOST_NODES) = self.copies() {
-            return (1..=copies.min(3)).map(|regions| Layout::spread(copies, regions)).collect();
+        if let Some(nodes @ 1..=MOST_NODES) = self.machines().or(self.copies()) {
+            return (1..=nodes.min(3)).map(|regions| Layout::spread(nodes, regions)).collect();
         }
         let two = ("2 regions", "east:2,west:2");
         // These survive the loss of fewer than a third of their nodes.
@@ -170,8 +281,8 @@ impl<'a> System<'a> {
         .into()
     }
 
-    /// Lets a cut outlast the system's timeouts, unless the user has given its length. A cut that ends before anybody acts
-    /// would hide what a failover loses.
+    /// Lets a cut outlast the limits and the system's timeouts, unless the user has given its length. A cut that ends
+    /// before anybody acts would hide what a failover loses.
     pub(super) fn with_default_cut(
         &self,
         request: &Request,
@@ -188,6 +299,9 @@ impl<'a> System<'a> {
         for (_, timeout) in pace::timeouts(point.entry, &point.resolved()["protocol"]) {
             request.cut = request.cut.max(timeout.max.saturating_add(timeout.max));
         }
+        for limit in [request.rto, request.rpo].into_iter().flatten() {
+            request.cut = request.cut.max(outlasting(limit));
+        }
         Ok(request)
     }
 
@@ -198,21 +312,9 @@ impl<'a> System<'a> {
         request: &Request,
         terminal: Option<&Terminal>,
     ) -> Result<(Design, Scenario), Error> {
+        let layout = self.completed(layout, request)?;
         let deployment = layout.deployment(self.alone.simulation.controller().is_some());
-        let copies = deployment.copies();
-        if let Some(written) = self.copies().filter(|written| *written != copies) {
-            let message =
-                format!("{} has {copies} copies, but the configuration has {written}", layout.name);
-            let other = if self.written.has(ServerFile::KEY) {
-                format!("add nodes={copies} if the same data is really on {copies} nodes")
-            } else {
-                "change the file".to_owned()
-            };
-            return Err(usage(
-                message,
-                &format!("give layouts= with that many copies, or {other}"),
-            ));
-        }
+        let shard = self.shard(&layout, request)?;
 
         let mut design = Design {
             layout: layout.clone(),
@@ -220,8 +322,9 @@ impl<'a> System<'a> {
             cases: Vec::new(),
             assumed: Vec::new(),
             has_reads: false,
+            shard,
         };
-        self.place(&mut design, &deployment);
+        self.place(&mut design, &deployment, request);
         self.assume(&mut design, &deployment);
         let healthy = load(self.references, &design.overrides)?;
 
@@ -240,15 +343,10 @@ impl<'a> System<'a> {
                 format!("{} has nothing on the other side of a {}", layout.name, failure.word());
             return Err(usage(message, "choose other failures=, or leave that layout out"));
         }
-        design.cases = cases::of(request, point, &self.written);
+        design.cases = cases::of(request, point, &self.written, design.shard.as_ref());
         design.set("sweep.point", &design.cases.iter().map(Case::point).collect());
 
-        let mut expected =
-            Vec::from_iter(request.rto.map(|limit| json!({ "rto": phrase("max", limit) })));
-        expected.extend(request.rpo.map(|limit| json!({ "rpo": phrase("max", limit) })));
-        expected.extend(request.write.map(
-            |limit| json!({ "where": { "failure": NO_FAILURE }, "latency": phrase("p50", limit) }),
-        ));
+        let expected = expectations(request, &design.cases);
         if !expected.is_empty() {
             design.set("append.expect", &expected.into());
         }
@@ -263,14 +361,28 @@ impl<'a> System<'a> {
         Ok((design, scenario))
     }
 
-    fn place(&self, design: &mut Design, layout: &Deployment) {
+    fn place(&self, design: &mut Design, layout: &Deployment, request: &Request) {
         design.set(LAYOUT, &json!(design.layout.parts));
-        for key in ["copies", "members"] {
-            if schemas(self.alone.entry).contains_key(key) {
-                design.set(&format!("protocol.{key}"), &json!(layout.size()));
+        if let Some(copies) = self.copies().filter(|copies| *copies < layout.copies()) {
+            if let Some(others) = design.shard.as_ref().map(|shard| shard.others(layout, &[])) {
+                design.set("protocol.without_data", &json!(others));
+                let first =
+                    layout.machines().map(|it| it.node).filter(|it| !others.contains(it)).min();
+                assert!(first == Some(NodeId(0)), "the first leader has a copy");
             }
+            let place =
+                if self.has_racks(request) { "spread over the zones" } else { "in any zones" };
+            design
+                .assumed
+                .push(format!("{copies} copies on {} machines, {place}", layout.copies()));
+        } else {
+            for key in ["copies", "members"] {
+                if schemas(self.alone.entry).contains_key(key) && self.typed_copies.is_none() {
+                    design.set(&format!("protocol.{key}"), &json!(layout.size()));
+                }
+            }
+            design.assumed.push("a copy on each node".to_owned());
         }
-        design.assumed.push("a copy on each node".to_owned());
 
         if layout.regions.len() == 1 {
             design.overrides.set.retain(|argument| key_of(argument) != ROUND_TRIP);

@@ -56,8 +56,12 @@ pub(super) fn corrected(
                 unseen_unavailability(share, (point, aggregate), &watch())
                     .or_else(|| idle_fault(point, aggregate))
             }),
-            Watched::Latency => max.and_then(|_| {
-                watch().ends_before_a_fault().or_else(|| growing_latency(point, aggregate))
+            Watched::Latency => max.and_then(|limit| {
+                let unsent = || unsent_requests((metric.name, limit), point, aggregate);
+                watch()
+                    .ends_before_a_fault()
+                    .or_else(|| growing_latency(point, aggregate))
+                    .or_else(unsent)
             }),
             Watched::Other => None,
         }
@@ -146,6 +150,39 @@ fn unseen_unavailability(
         .or_else(|| watch.begins_after_a_fault(allowed))
         .or_else(|| watch.ends_during_an_outage(outage, allowed))
         .or_else(|| is_seldom.then(|| watch.too_seldom(in_all_runs / 10.0)))
+}
+
+/// A client of a closed loop sends one request during an outage, however long that is. Had it gone on asking, so many
+/// would have waited that they could decide this statistic.
+fn unsent_requests(
+    (metric, limit): (&str, f64),
+    point: &Point,
+    aggregate: &Aggregate,
+) -> Option<String> {
+    let load = point.simulation.workload();
+    if load.rate.is_some()
+        || !load.operations.is_empty()
+        || point.simulation.setup().faults.is_empty()
+    {
+        return None;
+    }
+
+    let outage = values(aggregate, UNAVAILABLE).map(|seen| seen.value).fold(0.0, f64::max);
+    let watch = Watch::of(point).until(values(aggregate, LAST_ANSWER).map(|seen| seen.value));
+    let period =
+        watch.period_around_faults().unwrap_or_else(|| point.period_of_load().as_millis_f64());
+    let could_decide = match metric {
+        "decide_p50_ms" => outage - limit > 0.5 * period,
+        "decide_p99_ms" => outage - limit > 0.01 * period,
+        "decide_mean_ms" => outage * outage / 2.0 > limit * period,
+        _ => false,
+    };
+    could_decide.then(|| {
+        format!(
+            "the clients sent nothing during an outage of {}: a rate such as rate=100/s would decide it",
+            spoken(outage)
+        )
+    })
 }
 
 /// `failover` is the first one of a run. If a later one exceeds its limit, the reader must not take it for the worst.

@@ -1,6 +1,7 @@
-//! The limit on lost writes, which runs alone would pass too easily.
+//! The limits that lost writes can miss, and that their own figures would pass too easily.
 
 use records::aggregate::Aggregate;
+use records::outage::RTO;
 use sim_core::fault::Exit;
 
 use super::{Answer, Found};
@@ -20,6 +21,16 @@ pub(super) fn corrected(
             if *metric == RPO && aggregate.runs > 0 =>
         {
             recovery_point(limit, point, aggregate)
+        }
+        Claim::Metric { metric, stat: Stat::Max, min: None, max: Some(limit) }
+            if *metric == RTO && !matches!(found.answer, Answer::Broken(_)) =>
+        {
+            match loss::misled_millis(point, aggregate) {
+                misled if misled > limit => Found::of_value(Answer::Broken(12), misled).with_note(
+                    ": for so long, clients that were cut off had writes acknowledged and lost",
+                ),
+                _ => found,
+            }
         }
         _ => found,
     }

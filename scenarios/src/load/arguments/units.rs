@@ -51,6 +51,16 @@ pub(super) fn rate(text: &str) -> Option<(String, bool)> {
     (steps.round() >= 1.0).then(|| (format!("{}/s", steps.round() / RATE_STEPS), is_rounded))
 }
 
+/// The bytes of a size such as `784MB`. As in PostgreSQL, a kilobyte has 1,024.
+pub(super) fn size(text: &str) -> Option<u64> {
+    let text = text.trim().to_lowercase();
+    let (number, unit) = text.split_at(text.find(char::is_alphabetic)?);
+    let power =
+        ["b", "kb", "mb", "gb", "tb"].iter().position(|it| *it == unit.replace("ib", "b"))?;
+    let bytes = number.trim().parse::<f64>().ok()? * (1_u64 << (10 * power)) as f64;
+    (0.0..1e18).contains(&bytes).then(|| bytes.round() as u64)
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -62,6 +72,13 @@ mod tests {
 
     proptest! {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+        #[test]
+        fn a_size_counts_in_powers_of_two(count in 0..9_999_u64, power in 1..5_usize, form in "i?[bB]", gap in " ?") {
+            let text = format!("{count}{gap}{}{form}", ["", "k", "M", "G", "T"][power]);
+            prop_assert_eq!(size(&text), Some(count << (10 * power)));
+            prop_assert_eq!(size(&format!("{count}{gap}ms")), None);
+        }
 
         #[test]
         fn a_valid_time_keeps_its_value(text in "[0-9]{1,3}(\\.5)?(ms|s|m)(\\.\\.[0-9]{1,3}(s|h))?") {

@@ -20,6 +20,9 @@ const NODES: [&str; 3] = ["team", "protocol.voters.veto", "protocol.roster"];
 /// The settings that take the number of a node.
 const NODE_NUMBERS: [&str; 2] = ["protocol.first_leader", "protocol.collector"];
 
+/// The settings that take a size such as `784MB`. For the first, that is a value of the second.
+const SIZES: [&str; 3] = ["protocol.lag", "protocol.lag_bytes", "protocol.max_promotion_lag"];
+
 /// Rewrites the values of one command line.
 pub(super) struct Values<'a> {
     vocabulary: &'a Vocabulary,
@@ -111,6 +114,15 @@ impl<'a> Values<'a> {
         if value.split(',').all(|item| self.vocabulary.listed(&own, item).is_some()) {
             *path = own;
         }
+        // People know a lag as a size more often than as a time.
+        if SIZES.contains(&path.as_str())
+            && value.split(',').all(|item| units::size(item).is_some())
+        {
+            *value = each_item(value, |item| units::size(item).map(|bytes| bytes.to_string()));
+            if path == SIZES[0] {
+                SIZES[1].clone_into(path);
+            }
+        }
         // Before a scenario is loaded, the value is compared with the rows of its example.
         *value = each_item(value, |item| self.vocabulary.listed(path, item).map(str::to_owned));
         // Tables print `panel=all`, which is no list with one name.
@@ -153,6 +165,12 @@ impl<'a> Values<'a> {
         }
         if self.regions.iter().chain(&self.inherited).chain(&self.agents).any(|name| name == item) {
             return None;
+        }
+        // The two ends of a cut.
+        if let Some((one, other)) = item.split_once(':') {
+            let ends =
+                [one, other].map(|end| self.fault_item(key, end).unwrap_or_else(|| end.to_owned()));
+            return Some(ends.join(":")).filter(|it| it != item);
         }
         match item {
             "primary" => Some("leader".to_owned()),

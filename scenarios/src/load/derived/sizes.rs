@@ -80,9 +80,15 @@ impl Derivation<'_> {
             }
             let lies = fault.get("kind").and_then(text_of) == Some(FaultKind::Corrupt.name());
             let tolerated = tolerance.map_or(0, |it| if lies { it.byzantine } else { it.crashed });
+            let last = || Value::Text(NodeId(n - 1).to_string());
+            for key in ["from", "to"] {
+                if let Some(end) = entry_mut(fault, key).filter(|it| text_of(it) == Some("last")) {
+                    end.value = last();
+                }
+            }
             let Some(target) = entry_mut(fault, "target") else { return true };
             for node in items_mut(target).iter_mut().filter(|it| text_of(it) == Some("last")) {
-                node.value = Value::Text(NodeId(n - 1).to_string());
+                node.value = last();
             }
             let count = match text_of(target) {
                 Some("last") => 1,

@@ -16,9 +16,10 @@ use crate::base::numbers::spoken;
 use crate::base::registry::has_controller;
 use crate::base::values::{plain, settings_at, text};
 use crate::load::defaults::{Change, schemas};
+use crate::load::phrase::OUTAGE;
 use crate::load::placement::{self, PLACEMENT};
 use crate::load::regions::{LAYOUT, ZONES, one_or_more};
-use crate::load::{derived, form, regions};
+use crate::load::{derived, form, open, regions};
 use crate::systems::deployment::{Deployment, MOST_MACHINES, Machine, nodes};
 use crate::systems::rules::Sources;
 use crate::systems::server_file::{Seats, ServerFile};
@@ -29,6 +30,8 @@ const REGIONS: &str = "network.regions";
 const VOTERS: &str = "protocol.voters";
 const WITHOUT_DATA: &str = "protocol.without_data";
 
+const CLIENTS_AT: &str = "workload.clients_at";
+
 const APART: &str = "apart";
 const BESIDE_NODES: &str = "beside-nodes";
 
@@ -38,6 +41,10 @@ fn invalid(key: &str, origin: Origin, label: String) -> Vec<Diagnostic> {
 
 fn size(root: &Settings) -> Option<u32> {
     root.at(NODES)?.read().ok().filter(|nodes| *nodes <= MAX_NODES)
+}
+
+fn without_data(root: &Settings) -> Vec<NodeId> {
+    root.at(WITHOUT_DATA).and_then(|it| it.read().ok()).unwrap_or_default()
 }
 
 fn has_key(draft: &Draft<Context>, key: &str) -> bool {
@@ -70,9 +77,15 @@ pub(super) fn count_machines(draft: &mut Draft<Context>) -> Step {
         deployment =
             Deployment::of_layout(&parts, has_key(draft, "without_data")).map_err(refuse)?;
 
+        // With more machines than copies, `without_data` says which have none.
+        let spare = without_data(&draft.root);
+        let is_spare = |machine: &Machine| spare.contains(&machine.node);
+        let kept = deployment.machines().filter(|it| it.has_data && !is_spare(it)).count() as u32;
+
         let (copies, written) = (deployment.copies(), size(&draft.root));
+        let differs = |stated: &u32| ![copies, kept].contains(stated);
         if let Some(stated) =
-            written.or(file.copies).filter(|it| *it != copies && written != Some(deployment.size()))
+            written.or(file.copies).filter(|it| differs(it) && written != Some(deployment.size()))
         {
             return Err(refuse(format!(
                 "it has {copies} copies, but the settings have {stated}: change either"
@@ -117,9 +130,21 @@ pub(super) fn deploy(draft: &mut Draft<Context>) -> Step {
         deployment = of_sites(&draft.root, has_zones);
     }
 
+    let spare = without_data(&draft.root);
     seat_witnesses(draft, &mut deployment, witness.as_ref())?;
     if has_key(draft, "voters") {
         read_voters(draft, &deployment)?;
+    }
+
+    // The voters have their seats whichever machines have the copies.
+    if deployment.machines().any(|it| it.has_data && spare.contains(&it.node)) {
+        deployment.machines_mut().for_each(|it| it.has_data &= !spare.contains(&it.node));
+        set(
+            &mut draft.root,
+            WITHOUT_DATA,
+            nodes(deployment.machines().filter(|it| !it.has_data)),
+            Origin(0),
+        );
     }
     draft.context.derived.deployment = deployment;
     Ok(())
@@ -393,6 +418,43 @@ pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
         return Ok(());
     };
     let sides = compared::sides(draft);
+    let (root, derives) = (&draft.root, draft.context.defaults.has(Change::Derives));
+    let faults = root.get("fault").map(items).unwrap_or_default();
+    let is_of = |fault: &Settings, kinds: &[&str]| {
+        fault.get("kind").and_then(text_of).is_some_and(|kind| kinds.contains(&kind))
+    };
+    let are_cuts =
+        !faults.is_empty() && faults.iter().all(|it| is_of(it, &["partition", "one-way"]));
+    let splits_a_site = |fault: &Settings| {
+        is_of(fault, &["partition"]) && !plain(fault).to_string().contains("zone ")
+    };
+
+    // A member passes requests on to its leader, so a client on its machine has no reason to ask another.
+    let forwards = draft.context.derived.system.is_some_and(|system| system.forwards);
+    let is_local = root.at(CLIENTS_AT).and_then(text_of) == Some("node");
+    if derives && forwards && is_local && are_cuts && root.at("workload.retry").is_none() {
+        take_at(&mut draft.root, CLIENTS_AT);
+        draft.set_default(PLACEMENT, &json!(BESIDE_NODES));
+        draft.assume("workload.retry", &json!("same"), "each client stays with its member");
+        return Ok(());
+    }
+
+    // A limit on `outage` counts the clients that are cut off, so there must be some.
+    let counts_all = open::limits_on_harm(root).iter().any(|(name, _)| *name == OUTAGE);
+    let is_open =
+        entry.about.is_service && !is_local && root.at("protocol.clients_reach").is_none();
+    if derives
+        && counts_all
+        && is_open
+        && faults.iter().any(splits_a_site)
+        && placement::default(root, entry, &sides).is_none()
+    {
+        draft.assume(
+            PLACEMENT,
+            &json!(BESIDE_NODES),
+            "clients on both sides, since `outage` counts all",
+        );
+    }
     if placement::can_cut(&draft.root)
         && let Some((rule, words)) = placement::default(&draft.root, entry, &sides)
     {

@@ -98,6 +98,9 @@ pub(super) fn add(
     if !is_told {
         screen.say(mark, &summary.text);
     }
+    if let Conclusion::LivenessUndecided { property } = findings.conclusion {
+        screen.say(" ", &format!("The exit code ignores this; {property}=holds makes it count."));
+    }
     summary.guarantees.iter().for_each(|sentence| screen.say(" ", sentence));
     let mut details: Vec<String> = is_told.then(|| summary.text.clone()).into_iter().collect();
     details.extend(summary.runs.clone());
