@@ -177,6 +177,13 @@ pub(crate) enum Caveat {
     },
 }
 
+impl Caveat {
+    /// Whether it says how far a limit that is met reaches, and so belongs right below that.
+    pub(crate) const fn is_of_limit(&self) -> bool {
+        matches!(self, Self::Untried { .. } | Self::UnseenSplit { .. } | Self::HarmlessBound { .. })
+    }
+}
+
 fn push_new(all: &mut Vec<Caveat>, caveat: Caveat) {
     if !all.contains(&caveat) {
         all.push(caveat);

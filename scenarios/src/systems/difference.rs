@@ -149,7 +149,10 @@ fn with_retransmission(runs: &Runs<'_>, outage: f64) -> f64 {
 /// Few writes fall into a short lag, so a sample of runs can miss its loss. `rpo` counts it anyway.
 pub(super) const LOSES_THE_LAG: Difference = differs(
     "replication lag",
-    Case::Both(&Case::Set("acks", "1"), &Case::OfLeader(&Case::Of(&[FaultKind::Crash]))),
+    Case::Both(
+        &Case::Own(|runs| runs.protocol["acks"] == 1 && !runs.has_own_lag()),
+        &Case::OfLeader(&Case::Of(&[FaultKind::Crash])),
+    ),
     "can lose its replication lag with any primary; lag= sets that of your cluster",
 );
 

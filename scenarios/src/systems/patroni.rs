@@ -18,7 +18,7 @@ use super::difference::{
 };
 use super::flag::Form::{Count, Large, Millis, Seconds, Switch, SwitchOr, Word};
 use super::flag::{Flag, Given, REMOVE, Rule, count, flag, missing, time};
-use super::reading::NODES;
+use super::reading::{GIVEN_VOTERS, NODES};
 use super::rules::{Followers, Meaning, Remark, Sources, shortest};
 use super::runs::Runs;
 use super::server_file::Seats;
@@ -59,6 +59,7 @@ differs("a restart by Patroni", Ends(Exit::Kill), "restarts PostgreSQL within lo
 differs("the size of the lag", Both(&OfLeader(&Faults), &Own(has_lag_without_size)), "promotes no replica that is more than maximum_lag_on_failover behind; lag_bytes= gives the size of yours").worse(&[(Recovery, Unknown)]),
 differs("the age of the lag", Both(&OfLeader(&Faults), &Own(has_size_without_lag)), "can lose all writes of that lag; lag= gives the time that they span").worse(&[(Loss, Unknown)]),
 unknown_count(NODES),
+unknown_count(GIVEN_VOTERS),
 unknown_time("ttl"),
 differs("renewals past a stalled disk", Of(&[Kind::DiskStall]), "can keep renewing its key while the disk of PostgreSQL stalls").worse(&[(Recovery, WholeFault)]),
 LOSES_THE_LAG,
@@ -89,20 +90,13 @@ fn can_lose_unplaced_store(runs: &Runs<'_>) -> bool {
         && runs.hits_a_site()
 }
 
-/// Whether the user has given a lag. The default is what is on its way between two nodes.
-fn has_own_lag(runs: &Runs<'_>) -> bool {
-    let trips = runs.simulation.setup().network.round_trips().into_iter();
-    let longest = trips.map(|(.., time)| time).fold(Duration::from_millis(2), Duration::max);
-    runs.millis("lag") > longest.as_millis_f64()
-}
-
 /// The simulated clients write far fewer bytes in that time than real ones.
 fn has_lag_without_size(runs: &Runs<'_>) -> bool {
-    runs.protocol["acks"] == 1 && has_own_lag(runs) && runs.protocol["lag_bytes"].is_null()
+    runs.protocol["acks"] == 1 && runs.has_own_lag() && runs.protocol["lag_bytes"].is_null()
 }
 
 fn has_size_without_lag(runs: &Runs<'_>) -> bool {
-    runs.protocol["acks"] == 1 && !has_own_lag(runs) && count(&runs.protocol["lag_bytes"]) > 0
+    runs.protocol["acks"] == 1 && !runs.has_own_lag() && count(&runs.protocol["lag_bytes"]) > 0
 }
 
 fn has_open_standbys(runs: &Runs<'_>) -> bool {

@@ -8,6 +8,7 @@ use sim_core::id::{NodeId, NodeSet};
 use sim_core::setup::region_of;
 use sim_core::simulation::Simulation;
 use sim_core::target::Target;
+use sim_core::time::Duration;
 
 use super::rules::shortest;
 use super::server_file::ServerFile;
@@ -113,6 +114,13 @@ impl<'a> Runs<'a> {
         let mut regions = self.simulation.setup().network.regions.keys().map(|it| region_of(it));
         let first = regions.next();
         regions.any(|region| Some(region) != first)
+    }
+
+    /// Whether the user has given a lag. The default is what is on its way between two nodes.
+    pub(super) fn has_own_lag(&self) -> bool {
+        let trips = self.simulation.setup().network.round_trips().into_iter();
+        let longest = trips.map(|(.., time)| time).fold(Duration::from_millis(2), Duration::max);
+        self.millis("lag") > longest.as_millis_f64()
     }
 
     /// Whether a fault names a whole zone or region.

@@ -241,7 +241,7 @@ fn the_slide_and_the_page_give_the_cause_and_the_settings() {
 
     let (slide, page) = (desk.text("k.svg"), desk.text("results/review/report.html"));
     assert!(
-        slide.contains("see min.insync.replicas") && slide.matches("Simulated").count() == 1,
+        slide.contains("set by min.insync.replicas") && slide.matches("Simulated").count() == 1,
         "{slide}"
     );
     let at = |part: &str| page.find(part).unwrap_or_else(|| panic!("the page lacks {part}"));
@@ -250,4 +250,14 @@ fn the_slide_and_the_page_give_the_cause_and_the_settings() {
             && at("yours?") < at("min.insync.replicas = 2")
     );
     assert!(!page.contains("acks=0"), "that difference cannot apply");
+}
+
+#[test]
+#[ignore = "long: hundreds of failovers"]
+fn votes_that_split_twice_within_the_limit_are_no_stall() {
+    let words =
+        "sentinel down-after-milliseconds=3000 quorum=2 layouts=a:2,b:2,c:1 failures=node rto<90s";
+    let cell = cells(&format!("{words} failover-timeout=10000"), 0)["node"].take();
+    assert!(cell["rto_ms"].as_f64().unwrap() > 40e3, "{cell}");
+    assert_eq!(cells(words, 11)["node"]["causes"][0]["setting"], "failover-timeout");
 }

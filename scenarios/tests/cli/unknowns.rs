@@ -47,6 +47,10 @@ fn a_count_that_no_file_has_is_unknown() {
     let line = "patroni.yml crash=leader rto<60s seeds=1 --no-figures";
     desk.says(line, 20, "no file establishes nodes=");
     desk.says(&format!("{line} nodes=3"), 0, "Limit met");
+
+    desk.put("patroni.yml", "scope: a\netcd3:\n  host: db1:2379\n");
+    desk.says(&format!("{line} nodes=3"), 20, "no file establishes server_file.voters=");
+    desk.says(&format!("{line} nodes=3 server_file.voters=1"), 11, "never recovers");
 }
 
 #[test]

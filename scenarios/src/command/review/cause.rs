@@ -51,7 +51,11 @@ impl Cause {
             Some([hits, runs]) if hits < runs => format!(" in {hits} of {runs} runs"),
             _ => String::new(),
         };
-        format!("{}{often} · see {}", self.short, self.setting)
+        // The layouts are what a slide shows anyway.
+        match self.setting {
+            setting if setting.starts_with("layouts") => format!("{}{often}", self.short),
+            setting => format!("{}{often} · set by {setting}", self.short),
+        }
     }
 }
 
@@ -94,7 +98,7 @@ fn of_outage(cell: &Cell<'_>, group: &GroupResult<'_>) -> Option<Cause> {
         _ if cell.waits_for_heal => 0.9 * longest,
         _ => return None,
     };
-    if cell.is_overloaded || cell.status > Status::Missed {
+    if cell.is_overloaded || cell.status > Status::Stalled {
         return None;
     }
 
@@ -108,19 +112,30 @@ fn of_outage(cell: &Cell<'_>, group: &GroupResult<'_>) -> Option<Cause> {
     let runs = Some([hits, cases().map(PointResult::runs).sum()]);
 
     let worst = records::guard::shielded(|| point.simulation.run(cell.seed)).ok()?;
+    // Of a stall, only a split vote is a known cause.
+    if cell.status == Status::Stalled && !has_split(&worst) {
+        return None;
+    }
     Some(Cause { runs, case, ..of_run(&worst, cell, longest) })
 }
 
 fn without_quorum(point: &Point, shortfall: &str) -> Cause {
     let protocol = point.resolved()["protocol"].take();
+    if shortfall.contains("eligible") && !protocol["lag_bytes"].is_null() {
+        let names = ["maximum_lag_on_failover", "max_promotion_lag"];
+        let what = "every replica is too far behind to be promoted";
+        return Cause::new(what, "replicas too far behind", setting(point, &names));
+    }
+
+    let has_own_voters = point.derived.server_file.voters.is_some();
     let names: &[&str] = if shortfall.contains("for a write") {
         &["min.insync.replicas", "min-replicas-to-write", "synchronous_mode_strict", "min_in_sync"]
     } else if point.entry.problem == "register" {
         &["consistency", "write_quorum"]
+    } else if shortfall.contains("voters") && has_own_voters {
+        &["layouts and server_file.voters"]
     } else if !shortfall.contains("eligible") {
         &["layouts"]
-    } else if !protocol["lag_bytes"].is_null() {
-        &["maximum_lag_on_failover", "max_promotion_lag"]
     } else if protocol["max_in_sync"].is_number() {
         &["synchronous_node_count", "max_in_sync"]
     } else {
@@ -129,6 +144,10 @@ fn without_quorum(point: &Point, shortfall: &str) -> Cause {
     // A slide has room for what remains, but not for what would be needed.
     let short = shortfall.split_once(", ").map_or(shortfall, |(remaining, _)| remaining);
     Cause::new(shortfall, short, setting(point, names))
+}
+
+fn has_split(run: &Outcome) -> bool {
+    run.marks.iter().any(|(name, times)| SPLIT_VOTES.contains(name) && *times > 0)
 }
 
 /// What took the time in the run with the `longest` outage.
@@ -140,8 +159,7 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
     let (protocol, has_controller) =
         (point.resolved()["protocol"].take(), point.simulation.controller().is_some());
 
-    let is_split = |(name, times): &(&str, u64)| SPLIT_VOTES.contains(name) && *times > 0;
-    let has_split = worst.marks.iter().any(is_split);
+    let has_split = has_split(worst);
     let failover = match worst.measures().find(|(metric, _)| metric.name == FAILOVER) {
         Some((_, Measure::Value(millis))) => Some(millis),
         _ => None,

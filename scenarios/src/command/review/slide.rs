@@ -22,8 +22,7 @@ fn sketch(row: &Row<'_>) -> summary::Layout {
             let mut machines = Vec::new();
             for machine in &zone.machines {
                 let mut drawn = summary::Machine::default();
-                drawn.is_primary =
-                    has_leader && row.design.cases.iter().any(|it| it.leader == machine.node);
+                drawn.is_primary = has_leader && machine.node == row.design.cases[0].leader;
                 // A store with quorums elects nobody.
                 (drawn.has_data, drawn.votes) = (
                     machine.has_data || shard.contains(&machine.node),
@@ -93,7 +92,9 @@ pub(super) fn chart(grid: &Grid<'_>, rows: &[Row<'_>]) -> Summary {
     let moves =
         |row: &Row<'_>| row.design.cases.iter().any(|it| it.leader != row.design.cases[0].leader);
     notes.extend(
-        rows.iter().any(moves).then(|| "Each marked primary was tried in turn.".to_owned()),
+        rows.iter()
+            .any(moves)
+            .then(|| "The primary was also tried in the other places.".to_owned()),
     );
     if rows.iter().any(|row| row.points[0].derived.deployment.machines().all(|it| !it.votes)) {
         notes.push("Voters that are not drawn run elsewhere, and do not fail here.".to_owned());

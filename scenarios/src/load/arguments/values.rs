@@ -176,7 +176,7 @@ impl<'a> Values<'a> {
             "primary" => Some("leader".to_owned()),
             "follower" | "backup" => {
                 self.note(format!(
-                    "{item} stands for the last node, even if that has become leader"
+                    "{item} stands for the last node, even if that has become leader; n1,n2 tries two in turn"
                 ));
                 Some("last".to_owned())
             }

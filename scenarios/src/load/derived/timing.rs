@@ -24,7 +24,9 @@ use super::rounds::Rounds;
 use super::{Derivation, slowest_call, spoken, spoken_range, times};
 use crate::base::document::{items, merge, table, text_of};
 use crate::base::values::plain;
+use crate::load::open::{limits_on_harm, outlasting};
 use crate::load::pace;
+use crate::load::phrase::RPO;
 use crate::load::program::PROGRAM;
 use crate::team::providers;
 use sim_core::edition::Edition;
@@ -170,6 +172,7 @@ impl Derivation<'_> {
         // A request may have to wait for the work of others.
         let work = work.map_or(Duration::ZERO, |work| pace::slowest(&work).min(Duration::LONGEST));
         let wait = wait.max(times(work, 4));
+        let wait = wait.max(self.allowed_for_split_votes());
         let wait = self.read("patience").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
         let quiet = wait + Duration::from_nanos(wait.as_nanos() / 10);
 
@@ -311,6 +314,15 @@ impl Derivation<'_> {
     fn longest_wait(&self, trial: &dyn Simulation, loss: Ratio) -> Duration {
         let (timeout, period) = self.longest_times(trial);
         times(timeout, 10).max(times(period, 3)).max(self.longest_task(&Rounds::of(trial), loss))
+    }
+
+    /// The votes of Sentinels can split several times in a row. An outage that the user's limit allows is no stall.
+    fn allowed_for_split_votes(&self) -> Duration {
+        if self.read::<String>("protocol.managed_by").is_none_or(|manager| manager != "monitors") {
+            return Duration::ZERO;
+        }
+        let limits = limits_on_harm(self.root).into_iter().filter(|(name, _)| *name != RPO);
+        limits.map(|(_, millis)| outlasting(millis)).max().unwrap_or_default()
     }
 
     /// How long the rounds of a protocol may take, or the spreading of news.

@@ -88,7 +88,7 @@ pub(super) fn count_machines(draft: &mut Draft<Context>) -> Step {
             written.or(file.copies).filter(|it| differs(it) && written != Some(deployment.size()))
         {
             return Err(refuse(format!(
-                "it has {copies} copies, but the settings have {stated}: change either"
+                "it has {copies} copies, but the settings have {stated}: change either, or name the other machines in without_data"
             ))
             .into());
         }

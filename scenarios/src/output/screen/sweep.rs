@@ -139,7 +139,7 @@ fn opening(
 
 /// Adds the caveats that the outcome and the verdict have not named.
 fn other_caveats(summary: &Summary, screen: &mut Screen) {
-    let others = summary.caveats.iter().filter(|it| !lead::tells(summary, it));
+    let others = summary.caveats.iter().filter(|it| !lead::tells(summary, it) && !it.is_of_limit());
     screen.caveats(others.map(ToString::to_string).collect());
 }
 
@@ -246,6 +246,9 @@ fn checks(findings: &Findings<'_>, summary: &Summary, screen: &mut Screen) {
         && held.last().is_some_and(|check| findings.trials(check).is_some())
     {
         screen.say(" ", bound);
+    }
+    for caveat in summary.caveats.iter().filter(|it| it.is_of_limit()) {
+        screen.say("!", &caveat.to_string());
     }
 }
 

@@ -5,7 +5,9 @@
 
 use super::values::{self, is_on};
 use crate::formats::configuration::{Node, Syntax};
-use crate::systems::reading::{COPIES, Parse, Reading, VOTERS, containers, machines, pods};
+use crate::systems::reading::{
+    COPIES, GIVEN_VOTERS, Parse, Reading, VOTERS, containers, machines, pods,
+};
 use crate::systems::server_file::Seats;
 
 const TIMES: [&str; 3] = ["ttl", "loop_wait", "retry_timeout"];
@@ -274,6 +276,12 @@ fn lock(file: &Node, reading: &mut Reading) {
         }
         if store.is("raft consul zookeeper exhibitor") {
             reading.lacks(&store.key);
+        }
+
+        // One address may be a load balancer, the first member of several, or the only one.
+        let has_address = store.any("host hosts url").is_some();
+        if store.is("etcd etcd3") && has_address && members.len() <= 1 {
+            reading.unknown(GIVEN_VOTERS, "");
         }
 
         if let Some(hosts) = hosts
