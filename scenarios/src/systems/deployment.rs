@@ -18,6 +18,9 @@ const ZONES: usize = 3;
 /// The most machines of a layout.
 pub(crate) const MOST_MACHINES: u32 = 500;
 
+/// The same in a review. Each node is lost in turn, so the work grows with the square of this.
+pub(crate) const MOST_IN_REVIEW: u32 = 15;
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Deployment {
     pub(crate) regions: Vec<Region>,

@@ -9,6 +9,7 @@ use sim_core::settings::{Settings, Value};
 use sim_core::time::{Duration, DurationRange};
 
 use super::case::Case::{Always, Both, Faults, Not, OfLeader, Own, Reads, Restarts, Set, Silence};
+use super::deployment::MOST_IN_REVIEW;
 use super::difference::Bound::{By, Computed, Unknown};
 use super::difference::Figure::{Latency, Loss, Outage, Recovery};
 use super::difference::{
@@ -93,10 +94,10 @@ fn lacks_producer(runs: &Runs<'_>) -> bool {
 fn can_lose_unplaced_copies(runs: &Runs<'_>) -> bool {
     let (file, nodes) = (runs.file, runs.simulation.setup().nodes);
     let apart = file.voters.filter(|_| file.seats == Seats::OwnMachines).unwrap_or(0);
-    let lacks_brokers = file
-        .machines
-        .is_some_and(|brokers| brokers as usize > runs.copies().len() && brokers + apart > nodes);
-    lacks_brokers && !file.racks && runs.hits_a_site()
+    let lacks_brokers = file.machines.is_some_and(|brokers| {
+        brokers as usize > runs.copies().len() && brokers.min(MOST_IN_REVIEW) + apart > nodes
+    });
+    lacks_brokers && !file.racks && (runs.hits_a_site() || runs.is_of_zone)
 }
 
 /// The producer can then learn of a successor only from some of the other brokers.

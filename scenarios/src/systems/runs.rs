@@ -26,6 +26,8 @@ pub(crate) struct Runs<'a> {
     pub(super) outage: f64,
     /// The longest time for which some key could lack a quorum, if any nodes shared keys.
     pub(crate) without_quorum: f64,
+    /// Whether its fault stands for a whole zone, although it names only nodes.
+    pub(crate) is_of_zone: bool,
 }
 
 /// The nodes that some faults take from the others.
@@ -64,6 +66,7 @@ impl<'a> Runs<'a> {
             of_controller: Vec::new(),
             outage: 0.0,
             without_quorum: 0.0,
+            is_of_zone: false,
         };
         for (metric, sample) in aggregate.iter().flat_map(|it| &it.samples) {
             if outage::is_part(metric) {

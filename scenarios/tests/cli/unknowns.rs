@@ -119,6 +119,24 @@ fn brokers_without_racks_may_have_two_copies_in_a_zone() {
 }
 
 #[test]
+#[ignore = "long: three reviews"]
+fn a_saved_review_notices_further_brokers() {
+    let desk = Desk::new("unknown-growth");
+    let chart = |brokers: u32| {
+        format!(
+            "image: bitnami/kafka\ndefaultReplicationFactor: 3\ncontroller: {{ replicaCount: 3 }}\nbroker: {{ replicaCount: {brokers} }}\n"
+        )
+    };
+    let review = "review k.yaml rto<60s seeds=1 --no-figures";
+    desk.put("k.yaml", chart(0));
+    desk.says(&format!("{review} layouts=east:3 failures=zone --save k.toml"), 0, "meets");
+
+    desk.put("k.yaml", chart(3));
+    desk.says("test k.toml seeds=1", 20, "brokers without racks");
+    desk.says(&format!("{review} layouts=a:1,b:1,c:1 failures=region racks=true"), 0, "meets");
+}
+
+#[test]
 fn each_preset_names_its_versions() {
     let desk = Desk::new("unknown-versions");
     desk.says("explain sentinel", 0, "Holds for: Redis 7 and Valkey 9 with redis-py 8.2");

@@ -1,10 +1,7 @@
 //! A layout under review, as in `plan B=east:2,west:2,third:witness`.
 
 use crate::base::names;
-use crate::systems::deployment::Deployment;
-
-/// Each node is lost in turn, so the work grows with the square of this.
-pub(super) const MOST_NODES: u32 = 15;
+use crate::systems::deployment::{Deployment, MOST_IN_REVIEW};
 
 #[derive(Clone, Debug)]
 pub(super) struct Layout {
@@ -23,9 +20,9 @@ impl Layout {
 
         let tidy = |part: &str| Vec::from_iter(part.split(':').map(str::trim)).join(":");
         let parts = Vec::from_iter(text.split(',').map(tidy));
-        if Deployment::of_layout(&parts, false)?.size() > MOST_NODES {
+        if Deployment::of_layout(&parts, false)?.size() > MOST_IN_REVIEW {
             return Err(format!(
-                "a layout has at most {MOST_NODES} nodes: count the copies of one shard"
+                "a layout has at most {MOST_IN_REVIEW} nodes: count the copies of one shard"
             ));
         }
         Ok(Self { name: name.map_or_else(|| parts.join(","), str::to_owned), parts })

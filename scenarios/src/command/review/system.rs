@@ -5,7 +5,7 @@ use sim_core::id::NodeId;
 use sim_core::settings::Origin;
 
 use super::cases::{self, Case, NO_FAILURE};
-use super::layout::{Layout, MOST_NODES};
+use super::layout::Layout;
 use super::request::{EXAMPLE, Request, phrase};
 use super::usage;
 use crate::base::error::Error;
@@ -20,7 +20,7 @@ use crate::load::regions::LAYOUT;
 use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::written::{CommandDefault, Written};
 use crate::load::{pace, places};
-use crate::systems::deployment::{Deployment, nodes};
+use crate::systems::deployment::{Deployment, MOST_IN_REVIEW, nodes};
 use crate::systems::server_file::ServerFile;
 
 const ROUND_TRIP: &str = "network.round_trip";
@@ -186,7 +186,7 @@ impl<'a> System<'a> {
 
     /// The machines with data that its files have, if these are more than the copies.
     fn machines(&self) -> Option<u32> {
-        let machines = self.alone.derived.server_file.machines?.min(MOST_NODES);
+        let machines = self.alone.derived.server_file.machines?.min(MOST_IN_REVIEW);
         (machines > self.copies()?).then_some(machines)
     }
 
@@ -264,7 +264,7 @@ impl<'a> System<'a> {
     }
 
     pub(super) fn usual_layouts(&self) -> Vec<Layout> {
-        if let Some(nodes @ 1..=MOST_NODES) = self.machines().or(self.copies()) {
+        if let Some(nodes @ 1..=MOST_IN_REVIEW) = self.machines().or(self.copies()) {
             return (1..=nodes.min(3)).map(|regions| Layout::spread(nodes, regions)).collect();
         }
         let two = ("2 regions", "east:2,west:2");
@@ -363,6 +363,9 @@ impl<'a> System<'a> {
 
     fn place(&self, design: &mut Design, layout: &Deployment, request: &Request) {
         design.set(LAYOUT, &json!(design.layout.parts));
+        if let Some(racks) = request.racks.filter(|_| self.written.has(ServerFile::KEY)) {
+            design.set("server_file.racks", &json!(racks));
+        }
         if let Some(copies) = self.copies().filter(|copies| *copies < layout.copies()) {
             if let Some(others) = design.shard.as_ref().map(|shard| shard.others(layout, &[])) {
                 design.set("protocol.without_data", &json!(others));
