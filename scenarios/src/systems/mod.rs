@@ -232,6 +232,8 @@ impl System {
         value: f64,
     ) -> Option<Doubt> {
         let (mut real, mut causes, mut unknown) = (value, Vec::new(), Vec::new());
+        // What remains once all that is unknown is settled.
+        let mut settled = value;
         for difference in self.differences {
             let Some(cause) = difference.cause(runs) else { continue };
             let moved = difference.moved((figure, direction), real, runs);
@@ -239,8 +241,10 @@ impl System {
                 // Each must be settled, so each is named, even where another has left no bound.
                 let alone = difference.moved((figure, direction), value, runs);
                 unknown.extend(alone.total_cmp(&value).is_ne().then_some(cause));
-            } else if moved.total_cmp(&real).is_ne() {
-                causes.push(cause);
+            } else {
+                let before = settled;
+                settled = difference.moved((figure, direction), before, runs);
+                causes.extend(settled.total_cmp(&before).is_ne().then_some(cause));
             }
             real = moved;
         }

@@ -73,9 +73,12 @@ pub(crate) fn words(doubt: &Doubt) -> String {
         (Direction::Worse, None) => "greater".to_owned(),
         (Direction::Better, None) => "smaller".to_owned(),
     };
-    let figure = doubt.figure.word();
-    if !doubt.unknown.is_empty() {
-        return format!("the real {figure} may be {extent}; {}", unsettled(&doubt.unknown));
+    let mut words = format!("the real {} may be {extent}", doubt.figure.word());
+    if !doubt.causes.is_empty() {
+        words += &format!(": the model lacks {}", and(&doubt.causes));
     }
-    format!("the real {figure} may be {extent}: the model lacks {}", and(&doubt.causes))
+    if !doubt.unknown.is_empty() {
+        words += &format!("; {}", unsettled(&doubt.unknown));
+    }
+    words
 }
