@@ -161,18 +161,18 @@ impl Brief {
         let has_mark =
             blocks.iter().any(|it| matches!(it, Block::Sentence(mark, _) if mark != " "));
         let mut caveats: Vec<&String> = story.caveats.iter().collect();
-        // The pictures stand right below the verdict.
+        // The pictures stand right below the sentences of the verdict.
         let mut figures = Vec::from_iter(story.pictures.run.iter().chain(&story.pictures.answer));
         for block in blocks {
+            if has_verdict && !matches!(block, Block::Sentence(..)) {
+                figures.drain(..).try_for_each(|figure| page.figure(figure))?;
+            }
             match block {
                 Block::Setup(text) | Block::Note(text) => page.note(&spelled(text)),
                 Block::Sentence(mark, text)
                     if (mark != " " || !has_mark) && !std::mem::replace(&mut has_verdict, true) =>
                 {
                     page.verdict(mark, &spelled(text));
-                    for figure in std::mem::take(&mut figures) {
-                        page.figure(figure)?;
-                    }
                 }
                 Block::Sentence(mark, text) => {
                     let caveat =
