@@ -97,10 +97,9 @@ fn a_rare_split_vote_is_found_and_counted() {
     assert!(cause["text"].as_str().unwrap().contains("the vote splits"), "{cell}");
 
     assert_eq!(cells(&format!("{words} failover-timeout=3000"), 0)["region"]["trials"], 300);
-    let words =
-        "sentinel down-after-milliseconds=5000 regions=a,b,c round_trip=60ms crash=a rto<30s";
+    let words = "sentinel down-after-milliseconds=5000 regions=a,b,c round_trip=60ms failover-timeout=20000 liveness_timeout=10m crash=a rto<30s";
     sweep(words, 12, "of 300 runs exceed the limit");
-    sweep(&format!("{words} seeds=2"), 0, "One that does costs 360 s");
+    sweep(&format!("{words} seeds=2"), 0, "One that does costs 40 s");
 }
 
 #[test]

@@ -86,8 +86,8 @@ fn a_connection_waits_for_its_next_attempt() {
             // Retransmissions come after 12.7 and 25.7 s.
             (&format!("{SPLIT} for=14s peer_timeout=10m"), 25.6, 27.0),
             (&format!("{SPLIT} for=14s"), 14.0, 15.0),
-            // A dial that begins after 12 s repeats its SYN after 13 and 15 s. The links stall at different times.
-            (&format!("{SPLIT} for=14s peer_timeout=12s"), 14.5, 16.5),
+            // A dial that begins after 12 s repeats its SYN each second. The links stall at different times.
+            (&format!("{SPLIT} for=14s peer_timeout=12s"), 14.0, 15.5),
             // Real networks took 57.2 to 60.2 s.
             ("cometbft nodes=4 clients=1 rate=5/s partition=[n2,n3] for=30s", 53.0, 60.2),
         ],

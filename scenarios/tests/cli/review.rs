@@ -244,7 +244,7 @@ fn the_saved_test_notices_asynchronous_replication() {
     // A layout never overrides the file's number of copies.
     desk.put("k.properties", "min.insync.replicas=2\ndefault.replication.factor=2");
     desk.says("test k.toml", 3, "it has 3 copies, but the settings have 2");
-    desk.says(&line.replace("k.toml", "other.toml"), 2, "has 3 copies");
+    desk.says(&line.replace("k.toml", "other.toml").replace("a:3", "a:1"), 2, "has 1 copies");
     desk.says(
         "review k.properties failures=node rto<60s seeds=1 --no-figures",
         12,
@@ -333,7 +333,7 @@ fn the_latency_covers_each_leader_and_each_failure() {
 #[test]
 fn a_cut_stops_only_a_primary_that_needs_its_voters() {
     let sites = size("east:2,west:2", "east:2,west:2;east:2,west:1");
-    review(&format!("sentinel layouts={sites} failures=cut rto<30s seeds=1"), 0);
+    review(&format!("sentinel layouts={sites} first_leader=n0 failures=cut rto<30s seeds=1"), 0);
     let layouts = review("etcd layouts=a:2,b:2;a:1,b:1,c:1 failures=cut for=20s seeds=1", 0);
     assert_eq!(
         [0, 1].map(|at| layouts[at]["failures"]["cut"]["waits_for_heal"] == true),

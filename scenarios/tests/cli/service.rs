@@ -248,6 +248,13 @@ fn check(turn: u64) {
 
     let [below, above] =
         [-1.0, 1.0].map(|side| (expected.outage_ms + side * (tolerance + 2.0)).round());
+    // A limit would also try clients on the other side of a cut, which the history above does not cover.
+    let side = match turn % 4 {
+        1 => " client_placement=both-sides",
+        2 if line.contains("partition") => " client_placement=larger-side",
+        _ => "",
+    };
+    let sweep = format!("{sweep}{side}");
     for limit in ["outage", "rto"] {
         desk.says(
             &format!("{sweep} {limit}<{below}ms --no-figures --no-extra-runs"),
