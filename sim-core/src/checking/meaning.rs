@@ -143,11 +143,21 @@ impl Described {
     pub const BLOCK_INTERVAL: Self = Self::new(
         Metric {
             name: "block_interval_ms",
-            summary: "mean time between blocks, empty ones included, where `empty_blocks` is set",
+            summary: "block time of a Byzantine log: the mean time between committed blocks, empty ones included",
             may_be_censored: false,
         },
         Better::Less,
         "block interval",
+    );
+    /// The latency of a block.
+    pub const FINALITY: Self = Self::new(
+        Metric {
+            name: "finality_ms",
+            summary: "mean time from the proposal of a block with requests until most replicas of a Byzantine log have committed it",
+            may_be_censored: false,
+        },
+        Better::Less,
+        "finality",
     );
     /// The time with two primaries.
     pub const TWO_PRIMARIES: Self = Self::new(
@@ -278,6 +288,7 @@ impl Described {
             Self::PRICE,
             Self::FAILED_CALLS,
             Self::BLOCK_INTERVAL,
+            Self::FINALITY,
         ]
         .iter()
         .chain(&steady::ALL)

@@ -1,6 +1,6 @@
 //! The benchmark model of logs and stores: request size, warm-up, further CPU costs and connections.
 
-use std::ops::{Range, RangeInclusive};
+use std::ops::RangeInclusive;
 
 use schemars::JsonSchema;
 use serde::de::Error as _;
@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::values::bytes;
 use crate::values::extras::ExtraKeys;
-use crate::values::time::{Duration, Time};
+use crate::values::time::Duration;
 
 const LARGEST_PAYLOAD: u64 = 1 << 20;
 
@@ -66,6 +66,18 @@ pub struct Benchmark {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "tcp"))]
     tcp_slow_start_after_idle: Option<bool>,
+    /// Incoming bandwidth of a node, in bytes per second or with a unit such as "1Gbit"; default: unlimited.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "bytes::bandwidth")]
+    #[schemars(schema_with = "bytes::schema", extend("x-drawn" = false))]
+    pub(crate) downlink: Option<u64>,
+    /// Outgoing bandwidth of each client, in bytes per second or with a unit; default: unlimited.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "bytes::bandwidth")]
+    #[schemars(schema_with = "bytes::schema", extend("x-drawn" = false, "x-needs" = "clients_at=network"))]
+    pub(crate) client_uplink: Option<u64>,
+    /// Incoming bandwidth of each client, in bytes per second or with a unit; default: unlimited.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "bytes::bandwidth")]
+    #[schemars(schema_with = "bytes::schema", extend("x-drawn" = false, "x-needs" = "clients_at=network"))]
+    pub(crate) client_downlink: Option<u64>,
 }
 
 impl Benchmark {
@@ -80,6 +92,9 @@ impl Benchmark {
         "tcp",
         "tcp_window",
         "tcp_slow_start_after_idle",
+        "downlink",
+        "client_uplink",
+        "client_downlink",
     ]);
 
     pub(crate) const NONE: Self = Self {
@@ -92,6 +107,9 @@ impl Benchmark {
         tcp: None,
         tcp_window: None,
         tcp_slow_start_after_idle: None,
+        downlink: None,
+        client_uplink: None,
+        client_downlink: None,
     };
 
     /// Returns whether a run is a benchmark: whether it has one of these keys.
@@ -100,6 +118,7 @@ impl Benchmark {
         self.payload.is_some()
             || times.is_some()
             || self.tcp.is_some()
+            || self.limits_interfaces()
             || self.cores.or(self.client_batch).is_some()
     }
 
@@ -107,6 +126,11 @@ impl Benchmark {
     #[inline]
     pub fn client_batch(&self) -> u32 {
         self.client_batch.unwrap_or(1).max(1)
+    }
+
+    /// Whether any bandwidth is limited beside the uplinks of the nodes.
+    pub(crate) fn limits_interfaces(&self) -> bool {
+        self.downlink.or(self.client_uplink).or(self.client_downlink).is_some()
     }
 
     /// The size of their payloads.
@@ -150,6 +174,15 @@ impl Benchmark {
         if self.cores == Some(0) {
             return Some(("cores", "cores is 0, but must be at least 1".to_owned()));
         }
+        for (key, bandwidth) in [
+            ("downlink", self.downlink),
+            ("client_uplink", self.client_uplink),
+            ("client_downlink", self.client_downlink),
+        ] {
+            if bandwidth == Some(0) {
+                return Some((key, format!("{key} is 0, but must be at least 1 byte a second")));
+            }
+        }
         if let Some(reason) = self.client_batch.and_then(|count| self.batch_error(count, config)) {
             return Some(("client_batch", reason));
         }
@@ -182,36 +215,5 @@ fn payload<'de, D: Deserializer<'de>>(from: D) -> Result<Option<u64>, D::Error> 
             Err(D::Error::custom(format!("payload is {size} bytes, but can be at most 1MiB")))
         }
         size => Ok(size),
-    }
-}
-
-/// The proposals of the steady state.
-#[derive(Clone, Debug)]
-pub(crate) struct Batches {
-    pub(crate) window: Range<Time>,
-    pub(crate) all: u64,
-    pub(crate) full: u64,
-    /// The first and the highest block, each with its height and the time of its first commit.
-    blocks: Option<[(u64, Time); 2]>,
-}
-
-impl Batches {
-    pub(crate) const NONE: Self =
-        Self { window: Time::ZERO..Time::ZERO, all: 0, full: 0, blocks: None };
-
-    pub(crate) fn count_block(&mut self, height: u64, now: Time) {
-        let [first, last] = self.blocks.get_or_insert([(height, now); 2]);
-        if height > last.0 {
-            *last = (height, now);
-            if now < self.window.start {
-                *first = *last;
-            }
-        }
-    }
-
-    /// The mean time from one block to the next, in milliseconds.
-    pub(crate) fn block_interval(&self) -> Option<f64> {
-        let [(first, from), (last, to)] = self.blocks?;
-        (last > first).then(|| to.since(from).as_millis_f64() / (last - first) as f64)
     }
 }

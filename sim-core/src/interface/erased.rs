@@ -11,7 +11,7 @@ use crate::checking::gauge::Totals;
 use crate::checking::gauge::{Metric, Reading, Traffic};
 use crate::checking::obligations::{Answers, Counts};
 use crate::checking::service::ServiceRecord;
-use crate::interface::benchmark::Batches;
+use crate::interface::batches::Batches;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::machine::MachineEvent;
 use crate::interface::message::{DiskMark, Forger, Lie, Stored};

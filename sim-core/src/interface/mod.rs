@@ -13,6 +13,7 @@ pub mod process;
 pub mod machine;
 pub mod model_calls;
 pub mod benchmark;
+pub(crate) mod batches;
 pub mod pacing;
 pub mod problem;
 pub(crate) mod premises;

@@ -36,6 +36,10 @@ impl Rate {
         let interval = nanos / u128::from(self.thousandths_per_second.max(1));
         Duration::from_nanos(u64::try_from(interval).unwrap_or(u64::MAX))
     }
+
+    pub(crate) fn in_a_second(self) -> f64 {
+        self.thousandths_per_second as f64 / 1e3
+    }
 }
 
 impl FromStr for Rate {

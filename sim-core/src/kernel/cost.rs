@@ -1,12 +1,15 @@
 //! Cost model: processing time and tokens of messages.
 
+use std::collections::BTreeMap;
+
 use crate::environment::setup::{CostSpec, Setup};
 use crate::interface::benchmark::Benchmark;
 use crate::interface::erased::{ErasedMessages, Input, MessageId};
+use crate::kernel::usage::Resource;
 use crate::kernel::verified::VerifiedRequests;
 use crate::values::corrections::Correction;
 use crate::values::id::NodeId;
-use crate::values::time::Duration;
+use crate::values::time::{Duration, Time};
 
 const BILLION: u128 = 1_000_000_000;
 
@@ -24,9 +27,11 @@ pub(crate) struct Cost {
     is_once: bool,
     send: Duration,
     kilobyte: Duration,
-    /// In a benchmark, a client stands for as many machines as its load needs, and answers cost their node like any
+    /// In a benchmark, a client has as many processors as its load needs, and answers cost their node like any
     /// message.
     pub(crate) is_benchmark: bool,
+    /// When each downlink, and each uplink of a client, is free again; `None` if all these are unlimited.
+    pub(crate) interfaces: Option<BTreeMap<(NodeId, Resource), Time>>,
 }
 
 impl Cost {
@@ -36,7 +41,9 @@ impl Cost {
         let of_kind = |kind: &&str| *spec.messages.get(*kind).unwrap_or(&spec.receive);
         // Tokens take no time.
         let takes_time = CostSpec { tokens: None, ..spec.clone() } != CostSpec::default();
-        (takes_time || benchmark.send_cost.or(benchmark.kilobyte_cost).is_some()).then(|| Self {
+        let of_sending = benchmark.send_cost.or(benchmark.kilobyte_cost);
+        (takes_time || of_sending.is_some() || benchmark.limits_interfaces()).then(|| Self {
+            interfaces: benchmark.limits_interfaces().then(BTreeMap::new),
             send: benchmark.send_cost.unwrap_or_default(),
             kilobyte: benchmark.kilobyte_cost.unwrap_or_default(),
             is_benchmark: benchmark.is_set(),

@@ -1,6 +1,7 @@
 //! Metrics collection during a run: counters and times.
 
 mod agreement;
+mod backlog;
 mod timeline;
 mod leadership;
 mod operations;
@@ -10,10 +11,12 @@ use crate::checking::gauge::{Metric, Traffic};
 use crate::checking::meaning::{Described, steady};
 use crate::checking::service::outages::Fate;
 use crate::environment::setup::Setup;
+use crate::interface::batches::Batches;
 use crate::interface::coverage::{CoverageMark, Tally};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::kernel::clients::Measured;
 use crate::results::outcome::{Bucket, Measure, Metrics};
+use crate::results::progress::Backlog;
 use crate::values::corrections::Correction;
 use crate::values::id::{NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
@@ -130,6 +133,11 @@ impl Ledger {
         self.operations.batch = requests.into();
     }
 
+    /// The requests that an open loop makes in a second.
+    pub(crate) const fn offer(&mut self, rate: Option<f64>) {
+        self.operations.offered = rate;
+    }
+
     /// A fault ends, or a node restarts.
     pub(crate) const fn recover(&mut self) {
         self.is_starting = false;
@@ -179,11 +187,6 @@ impl Ledger {
         if answer == Fate::Answered {
             self.leadership.served(now);
         }
-    }
-
-    /// Notes when the longest outage of the run ended.
-    pub(crate) fn end_longest_outage(&mut self, at: Option<Time>) {
-        self.operations.outage_ended = at.unwrap_or(Time::ZERO);
     }
 
     /// The node that leads the highest term.
@@ -317,13 +320,16 @@ impl Ledger {
     }
 
     /// The requests so far, and how many of them wait.
-    pub(crate) fn backlog(&self, at: Time) -> crate::results::progress::Backlog {
+    pub(crate) fn backlog(&self, at: Time, batches: &Batches) -> Backlog {
         let requests = self.operations.started;
         let settled = self.operations.latencies.len() as u64 + self.operations.refused;
-        crate::results::progress::Backlog {
+        Backlog {
             at,
             requests,
             waiting: requests.saturating_sub(settled),
+            refused: self.operations.refused,
+            proposals: batches.all,
+            full_proposals: batches.full,
         }
     }
 
@@ -407,7 +413,7 @@ impl Ledger {
                 [fast, all] => Measure::Value(fast as f64 / all as f64),
             },
             throughput_per_s: load.map_or(Measure::None, |span| operations.throughput(span)),
-            carried_ratio: waits.carried(),
+            carried_ratio: operations.carried(&waits, load),
             authenticators_per_op_ratio: match (ok, counts.authenticators) {
                 // Nothing was answered, or the protocol has none.
                 (0, _) | (_, 0) => Measure::None,

@@ -4,17 +4,18 @@ use std::ops::Range;
 
 use crate::checking::gauge::{Measure, Metric};
 use crate::checking::meaning::steady;
-use crate::interface::benchmark::Batches;
+use crate::interface::batches::Batches;
 use crate::values::id::{Cluster, NodeId};
 use crate::values::time::{Duration, Time};
 
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Resource {
     Cpu,
     Network,
     Disk,
     /// The cores that only verify signatures, all together.
     Verifiers,
+    Downlink,
 }
 
 /// The union of the periods in which a resource is busy.
@@ -25,7 +26,7 @@ struct Busy {
 }
 
 impl Busy {
-    const IDLE: [Self; 4] = [Self { total: Duration::ZERO, until: Time::ZERO }; 4];
+    const IDLE: [Self; 5] = [Self { total: Duration::ZERO, until: Time::ZERO }; 5];
 
     fn add(&mut self, from: Time, to: Time) {
         if to > self.until {
@@ -38,9 +39,9 @@ impl Busy {
 pub(crate) struct Usage {
     /// Empty if nothing is measured.
     pub(crate) window: Range<Time>,
-    nodes: Vec<[Busy; 4]>,
+    nodes: Vec<[Busy; 5]>,
     /// Where the leader rotates, the role can be saturated although no node is.
-    leader: [Busy; 4],
+    leader: [Busy; 5],
     /// The node that became leader last.
     pub(crate) leading: Option<NodeId>,
 }
@@ -61,6 +62,10 @@ impl Usage {
     pub(crate) fn add(&mut self, resource: Resource, node: NodeId, busy: Range<Time>) {
         let (from, to) = (busy.start.max(self.window.start), busy.end.min(self.window.end));
         if from < to {
+            // Clients that are no nodes of the protocol come after all that are.
+            if node.index() >= self.nodes.len() {
+                self.nodes.resize(node.index() + 1, Busy::IDLE);
+            }
             self.nodes[node.index()][resource as usize].add(from, to);
             if self.leading == Some(node) {
                 self.leader[resource as usize].add(from, to);
@@ -80,9 +85,9 @@ impl Usage {
             return Vec::new();
         }
         let (mut replica, mut disk, mut client) = ([0; 2], 0, 0);
-        let nanos = |all: &[Busy; 4]| {
-            let [cpu, network, disk, verifiers] = all.map(|it| it.total.as_nanos());
-            [cpu.max(verifiers), network, disk]
+        let nanos = |all: &[Busy; 5]| {
+            let [cpu, uplink, disk, verifiers, downlink] = all.map(|it| it.total.as_nanos());
+            [cpu.max(verifiers), uplink.max(downlink), disk]
         };
         for (node, busy) in (0..).map(NodeId).zip(&self.nodes) {
             let [cpu, network, syncs] = nanos(busy);

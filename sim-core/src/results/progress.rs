@@ -1,5 +1,7 @@
 //! Progress of a run under way, and its cancellation, for another thread.
 
+mod trend;
+
 use std::cell::RefCell;
 use std::fmt;
 use std::panic::RefUnwindSafe;
@@ -7,6 +9,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use crate::values::time::Time;
+
+pub use trend::Trend;
 
 thread_local! {
     static ATTACHED: RefCell<Option<Probe>> = const { RefCell::new(None) };
@@ -32,6 +36,12 @@ pub struct Backlog {
     pub requests: u64,
     /// How many of them were neither answered nor refused.
     pub waiting: u64,
+    /// How many of them were refused.
+    pub refused: u64,
+    /// The proposals since the warm-up.
+    pub proposals: u64,
+    /// How many of them `batch` has limited.
+    pub full_proposals: u64,
 }
 
 /// Says whether a run ends before its time.

@@ -14,7 +14,7 @@ const fn utilisation(name: &'static str, words: &'static str, summary: &'static 
 pub const THROUGHPUT: Described = Described::new(
     Metric {
         name: "steady_throughput_per_s",
-        summary: "slope of the cumulative answers, from the end of `warm_up` or else the first answer to the end of the load",
+        summary: "slope of the cumulative answers, from the end of `warm_up` or else the first answer to the end of the load; after a `warm_up`, at most the offered rate",
         may_be_censored: false,
     },
     Better::More,
@@ -30,7 +30,7 @@ pub const LEADER_CPU: Described = utilisation(
 pub const LEADER_NETWORK: Described = utilisation(
     "leader_network_ratio",
     "leader's network",
-    "utilisation of the uplink of whichever node leads",
+    "utilisation of the uplink or downlink of whichever node leads",
 );
 /// The highest CPU utilisation of a node other than the last leader.
 pub const REPLICA_CPU: Described = utilisation(
@@ -42,7 +42,7 @@ pub const REPLICA_CPU: Described = utilisation(
 pub const REPLICA_NETWORK: Described = utilisation(
     "replica_network_ratio",
     "replica's network",
-    "highest uplink utilisation of a node other than the last leader",
+    "highest uplink or downlink utilisation of a node other than the last leader",
 );
 /// The highest share of the time in which a node syncs.
 pub const DISK: Described = utilisation(
@@ -54,7 +54,7 @@ pub const DISK: Described = utilisation(
 pub const CLIENT: Described = utilisation(
     "client_busy_ratio",
     "client utilisation",
-    "highest CPU or uplink utilisation of a client",
+    "highest CPU, uplink or downlink utilisation of a client",
 );
 /// The share of the proposals that `batch` limited.
 pub const FULL_BATCHES: Described = utilisation(

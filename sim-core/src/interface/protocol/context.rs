@@ -224,6 +224,25 @@ impl<P: Protocol> Context<'_, P> {
         self.stores.messages.batches.count_block(height, self.call.now);
     }
 
+    /// The same for a chain whose pace follows its requests. Only the first block after the load still counts.
+    pub fn count_block_under_load(&mut self, height: u64) {
+        if !self.stores.messages.batches.is_idle() {
+            self.count_block(height);
+        }
+    }
+
+    /// Counts the proposal of a block with requests for `finality_ms`, by a digest of its content. It is no event of
+    /// the run.
+    pub fn count_proposal(&mut self, content: u64) {
+        self.stores.messages.batches.count_proposal(content, self.call.now);
+    }
+
+    /// Counts that this node has committed the block [with this content](Self::count_proposal).
+    pub fn count_commit(&mut self, content: u64) {
+        let (me, cluster) = (self.me(), self.cluster());
+        self.stores.messages.batches.count_commit(content, me, cluster, self.call.now);
+    }
+
     /// Protocols without payloads pay nothing for them.
     #[inline(always)]
     fn size(&self, message: &P::Message) -> u32 {

@@ -121,6 +121,11 @@ impl Clients {
         (from < to).then_some([from, to])
     }
 
+    /// The requests that an open loop makes in a second.
+    pub(crate) fn offered(&self) -> Option<f64> {
+        Some(self.workload.rate?.in_a_second())
+    }
+
     /// Whether the run was so long that old operations are packed.
     pub(crate) fn are_packed(&self) -> bool {
         self.callers.iter().any(|caller| caller.operations.packed_len() > 0)

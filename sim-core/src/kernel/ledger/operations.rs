@@ -2,9 +2,11 @@
 
 use std::borrow::Cow;
 
+use super::backlog;
 use super::timeline::Timeline;
 use crate::kernel::clients::Measured;
 use crate::results::outcome::Measure;
+use crate::results::progress::Trend;
 use crate::values::time::{Duration, Time};
 
 /// The sample below which a 99th percentile is not given: 0.99ⁿ ≤ 5 % from here on.
@@ -20,8 +22,6 @@ pub(super) struct Operations {
     pub(super) latencies: Vec<(Time, Duration)>,
     pub(super) first_answer: Option<Time>,
     last_answer: Option<Time>,
-    /// When the longest outage ended, once the run has.
-    pub(super) outage_ended: Time,
     /// How many were answered before the first fault; `None` until it begins.
     calm: Option<usize>,
     /// From when on an outage counts; `None` during the start-up.
@@ -30,6 +30,8 @@ pub(super) struct Operations {
     pub(super) warm: Option<Time>,
     /// The requests that one operation stands for.
     pub(super) batch: f64,
+    /// The requests of a second, in an open loop.
+    pub(super) offered: Option<f64>,
 }
 
 impl Default for Operations {
@@ -41,11 +43,11 @@ impl Default for Operations {
             latencies: Vec::new(),
             first_answer: None,
             last_answer: None,
-            outage_ended: Time::ZERO,
             calm: None,
             start_up_ends: Some(Time::ZERO),
             warm: None,
             batch: 1.0,
+            offered: None,
         }
     }
 }
@@ -87,17 +89,10 @@ impl Operations {
         }
     }
 
-    /// A latency that no outage has raised, as a scale for the gaps. Under a lasting fault most operations may be
-    /// slow, so only the fastest one stands in for the time before the faults. If none began after the longest outage,
-    /// even that one may have waited for its end.
+    /// The median latency before the first fault, as a scale for the gaps. Any later one may have been raised by a fault.
     pub(super) fn usual_latency(&self) -> Measure {
         let calm = &self.latencies[..self.calm.unwrap_or(self.latencies.len())];
-        let latency = if calm.is_empty() {
-            let has_later = self.latencies.iter().any(|(started, _)| *started >= self.outage_ended);
-            self.latencies.iter().map(|(_, latency)| *latency).min().filter(|_| has_later)
-        } else {
-            nth_shortest(calm, (calm.len() - 1) / 2)
-        };
+        let latency = nth_shortest(calm, calm.len().saturating_sub(1) / 2);
         latency.map_or(Measure::None, |latency| Measure::Value(latency.as_millis_f64()))
     }
 
@@ -129,6 +124,7 @@ impl Operations {
         let mut waits = Waits { answered, total, cold, ..Waits::default() };
         for (started, wait) in open {
             waits.late.asked += late(started);
+            waits.unanswered.extend(self.is_undisturbed().then_some(started));
             timeline.bucket(started).due += u32::from(due(started));
             if !self.is_warm(started) {
                 waits.cold += 1;
@@ -151,6 +147,32 @@ impl Operations {
             bucket.ok += u32::from(due(*started) && *latency <= patience);
         }
         waits
+    }
+
+    /// Whether only its load can have kept answers away.
+    const fn is_undisturbed(&self) -> bool {
+        self.offered.is_some() && self.calm.is_none()
+    }
+
+    /// Answers per request in the second half of the load, at most 1: answers to older requests may be among them.
+    ///
+    /// Answers also fall short while a backlog is on its way to a steady level, or if a block ends just behind the load.
+    /// So without faults, a shortfall counts only if the backlog diverges.
+    pub(super) fn carried(&self, waits: &Waits<'_>, load: Option<[Time; 2]>) -> Measure {
+        /// A smaller shortfall is taken as it is.
+        const AMPLE: f64 = 0.95;
+        let Late { asked, answered } = waits.late;
+        let Some(load) = load.filter(|_| asked > 0.0) else { return Measure::None };
+        let share = (answered / asked).min(1.0);
+        if share >= AMPLE || !self.is_undisturbed() {
+            return Measure::Value(share);
+        }
+
+        match backlog::trend(&self.latencies, &waits.unanswered, load) {
+            Trend::Steady => Measure::Value(1.0),
+            Trend::Diverging => Measure::Value(share),
+            Trend::Unsettled => Measure::None,
+        }
     }
 
     /// How many operations waited, averaged over time. Every operation waits from its start to its
@@ -178,7 +200,11 @@ impl Operations {
         };
         let ended = self.latencies.iter().filter_map(|(start, it)| start.checked_add(*it));
         let answers = ended.fold(0.0, |sum, at| sum + weight(at, [from, to]));
-        Measure::Value(answers * self.batch * 1e9 / to.since(from).as_nanos() as f64)
+        let slope = answers * self.batch * 1e9 / to.since(from).as_nanos() as f64;
+
+        // Any surplus is chance, or answers to requests of the warm-up.
+        let most = self.offered.filter(|_| self.warm.is_some());
+        Measure::Value(slope.min(most.unwrap_or(slope)))
     }
 
     /// The time until the last answer; not over while somebody waits.
@@ -225,6 +251,8 @@ pub(super) struct Waits<'a> {
     lost: usize,
     lost_total: Duration,
     late: Late,
+    /// The starts of those that were not answered as done, in an open loop without faults.
+    unanswered: Vec<Time>,
     /// The operations of the warm-up, which count in none of the above.
     pub(super) cold: u64,
 }
@@ -246,14 +274,6 @@ impl Waits<'_> {
             (all, _) => {
                 Measure::Censored((self.total + self.lost_total).as_millis_f64() / all as f64)
             }
-        }
-    }
-
-    /// Answers per request in the second half of the load, at most 1: answers to older requests may be among them.
-    pub(super) fn carried(&self) -> Measure {
-        match self.late {
-            Late { asked: 0.0, .. } => Measure::None,
-            Late { asked, answered } => Measure::Value((answered / asked).min(1.0)),
         }
     }
 

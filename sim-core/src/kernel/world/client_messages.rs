@@ -106,10 +106,11 @@ impl World<'_> {
             Content::Answer { slot, .. } => self.protocol.application().answer_payloads(slot),
         };
         let bytes = self.benchmark.size(BYTES, payloads);
+        let wait = self.wait_for_interfaces(message.from, message.to, bytes);
         if !self.common.cluster.contains(message.from) {
-            return (bytes, Duration::ZERO);
+            return (bytes, wait);
         }
-        (bytes, self.emit(instance_of(message.from), bytes, Duration::ZERO))
+        (bytes, self.emit(instance_of(message.from), bytes, Duration::ZERO).max(wait))
     }
 
     #[inline(never)]

@@ -273,6 +273,7 @@ impl World<'_> {
             }
         }
 
+        through = through.max(self.pass_interfaces(from, to, on_wire(offset, bytes)));
         self.flow(number).pace = pace;
         self.flow(number).state = State::Sending(bytes, through);
         let Some(rate) = uplink else { return self.end_burst(number) };

@@ -40,8 +40,8 @@ impl World<'_> {
     #[inline(never)]
     fn check_now_and_then(&mut self) -> Option<&'static str> {
         if let Some(probe) = &self.probe {
-            self.is_cancelled |=
-                !probe.report(self.ledger.backlog(self.now), self.share_done(), self.event);
+            let backlog = self.ledger.backlog(self.now, self.protocol.messages().batches());
+            self.is_cancelled |= !probe.report(backlog, self.share_done(), self.event);
         }
         if self.is_cancelled || self.event >= self.events_allowed {
             return Some(if self.event >= self.setup.limits.events {

@@ -135,6 +135,7 @@ impl World<'_> {
         self.clients.warm = warm;
         self.clients.batch = self.benchmark.client_batch();
         self.ledger.count_each_operation_as(self.clients.batch);
+        self.ledger.offer(self.clients.offered());
         if self.facts.metrics.contains(&steady::THROUGHPUT.metric)
             && let Some([from, to]) = self.clients.load_span(self.horizon)
         {
@@ -176,10 +177,12 @@ impl World<'_> {
         let batches = self.protocol.messages().batches();
         let usage = self.usage.measures(self.now, end.cluster, batches);
         let interval = batches.block_interval().map_or(Measure::None, Measure::Value);
+        let finality = batches.finality().map_or(Measure::None, Measure::Value);
         let others = [
             (Described::PRICE.metric, price),
             (Described::FAILED_CALLS.metric, failed),
             (Described::BLOCK_INTERVAL.metric, interval),
+            (Described::FINALITY.metric, finality),
         ];
         let own = self.facts.metrics.iter().map_while(move |metric| {
             let found = usage.iter().chain(&others).find(|it| it.0 == *metric);

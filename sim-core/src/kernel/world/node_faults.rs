@@ -157,7 +157,8 @@ impl World<'_> {
             self.ledger.counts.bytes += u64::from(fetched);
             bytes = bytes.saturating_add(fetched);
         }
-        self.emit(instance, bytes, signing)
+        let from = self.nodes[instance.index()].identity;
+        self.emit(instance, bytes, signing).max(self.wait_for_interfaces(from, to, bytes))
     }
 
     /// Passes a message through the processor and the interface of its sender. Returns how long that takes.

@@ -62,7 +62,6 @@ impl World<'_> {
                 whole
             });
         }
-        self.ledger.end_longest_outage(served.outage.map(|outage| outage.to));
 
         let is_service = self.facts.is_service || of_state.is_some();
         let lost_quorum = shortfall.filter(|_| is_service && served.lasting.is_some());
