@@ -1,5 +1,7 @@
 //! What a replica knows of each instance.
 
+use std::collections::BTreeSet;
+
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::map::SortedSet;
 use sim_core::packed::PackedVec;
@@ -114,6 +116,8 @@ pub struct Instances {
     open: SortedSet<Instance>,
     /// Those that are committed and not executed.
     committed: SortedSet<Instance>,
+    /// The same by each key that they use, and by whether they write it.
+    by_key: BTreeSet<(u32, bool, Instance)>,
     /// Committed instances, each behind the one that it waits for.
     blocked: SortedSet<(Instance, Instance)>,
 }
@@ -132,6 +136,7 @@ impl Instances {
             known: vec![0; replicas as usize],
             open: SortedSet::new(),
             committed: SortedSet::new(),
+            by_key: BTreeSet::new(),
             blocked: SortedSet::new(),
         }
     }
@@ -217,6 +222,41 @@ impl Instances {
         })
     }
 
+    /// Those among them that the committed command of `instance` has to follow directly, in order.
+    ///
+    /// A replica knows its own commands, so each depends on the earlier ones of its row with which it interferes. The last
+    /// write of a key in a row thus stands for all accesses before it, and the work does not grow with the backlog.
+    pub(super) fn predecessors(&self, instance: Instance, proposal: &Proposal) -> Vec<Instance> {
+        let mut found = Vec::new();
+        if self.committed.len() == 1 {
+            return found;
+        }
+        for &(key, is_write) in proposal.commands.accesses() {
+            for (replica, &last) in (0..).map(NodeId).zip(proposal.attributes.dependencies.iter()) {
+                let accesses = |writes: bool, first: u64| {
+                    let end = |number| (key, writes, Instance { replica, number });
+                    let all = self.by_key.range(end(first)..=end(last)).map(|(.., other)| *other);
+                    all.filter(move |other| *other != instance)
+                };
+                let write = accesses(true, 0).next_back();
+                found.extend(write);
+                if is_write {
+                    found.extend(accesses(false, write.map_or(0, |write| write.number)));
+                }
+            }
+        }
+        found.sort_unstable();
+        found.dedup();
+        found
+    }
+
+    /// The entries of `by_key` for a decided instance.
+    fn accesses(&self, instance: Instance) -> Vec<(u32, bool, Instance)> {
+        let outcome = self.get(instance).and_then(Entry::outcome);
+        let accesses = outcome.map_or(&[][..], |proposal| proposal.commands.accesses());
+        accesses.iter().map(|&(key, is_write)| (key, is_write, instance)).collect()
+    }
+
     /// Takes up what a record says.
     pub fn take_up(&mut self, record: &Record) {
         match record {
@@ -267,6 +307,7 @@ impl Instances {
         let replica = instance.replica;
         self.entry(instance).phase = Phase::Committed;
         self.committed.insert(instance);
+        self.by_key.extend(self.accesses(instance));
         let known = &mut self.known[replica.index()];
         while self.rows[replica.index()]
             .get(*known as usize)
@@ -301,6 +342,9 @@ impl Instances {
     /// A command was executed.
     pub fn execute(&mut self, instance: Instance) {
         self.committed.remove(&instance);
+        for access in self.accesses(instance) {
+            self.by_key.remove(&access);
+        }
         self.entry(instance).phase = Phase::Executed;
     }
 }
