@@ -17,7 +17,7 @@ use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::protocol::DiskMark;
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rising::Readings;
-use sim_core::time::Time;
+use sim_core::time::{Duration, Time};
 
 use super::invariants::MATCH_INDEX;
 use super::log::Log;
@@ -33,10 +33,17 @@ use super::sessions::Status;
 use super::{Context, Raft, Role, Timer, snapshots};
 use crate::problem::log::Command;
 use crate::replication::batching::Due;
+use crate::replication::catch_up;
 use crate::replication::machine::{Kind, Machine};
 
 /// The most appends that go to one follower without an answer between them.
 const APPENDS_AT_ONCE: usize = 16;
+
+/// The most entries of an append to a follower that is behind: half a part.
+fn entries_of_part<M: Machine>(ctx: &Context<'_, M>) -> u32 {
+    let most = ctx.config().max_entries_per_append;
+    (catch_up::part(ctx) / 2).min(most as usize).max(1) as u32
+}
 
 /// What a leader knows of its followers.
 #[derive(Clone, Debug, Hash)]
@@ -319,20 +326,48 @@ impl<M: Machine> Raft<M> {
 
     /// Sends a follower what it lacks: all at once if its log is known to agree, up to a limit.
     fn send_backlog(&mut self, follower: NodeId, ctx: &mut Context<'_, M>) {
-        self.send_entries(follower, ctx);
-        let most = if ctx.has(Correction::AsPublished) { APPENDS_AT_ONCE } else { 1 };
-        for _ in 1..most {
+        let appends = if ctx.has(Correction::AsPublished) { APPENDS_AT_ONCE } else { 1 };
+        self.send_appends(follower, appends, ctx.config().max_entries_per_append, ctx);
+    }
+
+    /// Sends a follower that is behind the next [part](catch_up) of its payloads, unless earlier ones still wait. All
+    /// messages share the uplink, so more would hold up the heartbeats to the others.
+    #[cold]
+    fn send_part(&mut self, follower: NodeId, ctx: &mut Context<'_, M>) {
+        let Role::Leader(leader) = &self.role else { return };
+        let progress = &leader.progress[follower.index()];
+        let patience = Duration::from_nanos(ctx.config().election_timeout.min.as_nanos() / 2);
+        if progress.next > progress.matched + 1 && ctx.is_congested(follower, patience) {
+            return;
+        }
+
+        // Each answer releases at least two appends, so that a distant follower gains on the log.
+        let entries = entries_of_part(ctx);
+        let appends = (catch_up::part(ctx) / entries as usize).clamp(2, APPENDS_AT_ONCE);
+        self.send_appends(follower, appends, entries, ctx);
+    }
+
+    #[inline(always)]
+    fn send_appends(
+        &mut self,
+        follower: NodeId,
+        appends: usize,
+        entries: u32,
+        ctx: &mut Context<'_, M>,
+    ) {
+        self.send_entries(follower, entries, ctx);
+        for _ in 1..appends {
             let Role::Leader(leader) = &self.role else { return };
             let progress = &leader.progress[follower.index()];
             let is_streaming = matches!(progress.mode, Mode::Streaming { .. });
             if !is_streaming || progress.next > self.log.last_index() {
                 return;
             }
-            self.send_entries(follower, ctx);
+            self.send_entries(follower, entries, ctx);
         }
     }
 
-    fn send_entries(&mut self, follower: NodeId, ctx: &mut Context<'_, M>) {
+    fn send_entries(&mut self, follower: NodeId, max: u32, ctx: &mut Context<'_, M>) {
         let Role::Leader(leader) = &mut self.role else {
             return;
         };
@@ -344,7 +379,6 @@ impl<M: Machine> Raft<M> {
         if progress.install(dropped, last) {
             return self.send_snapshot(follower, last, ctx);
         }
-        let max = ctx.config().max_entries_per_append;
         let (previous, mut entries) = progress.next_batch(&self.log, max);
         if let Entries::None { round } = &mut entries {
             *round = leader.rounds.latest();
@@ -448,7 +482,9 @@ impl<M: Machine> Raft<M> {
                 let backlog = leader.progress[follower.index()].next <= last;
                 leader.raise(follower, through);
                 self.advance_commit(ctx);
-                if backlog {
+                if backlog && ctx.payload() > 0 {
+                    self.send_part(follower, ctx);
+                } else if backlog {
                     self.send_backlog(follower, ctx);
                 }
             }
@@ -457,7 +493,7 @@ impl<M: Machine> Raft<M> {
                 if progress.is_news(previous) {
                     progress.next = self.log.last_shared(hint).index + 1;
                     progress.mode = Mode::Probing { sent: 0 };
-                    self.send_entries(follower, ctx);
+                    self.send_entries(follower, entries_of_part(ctx), ctx);
                 }
             }
         }
