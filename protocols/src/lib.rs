@@ -65,7 +65,7 @@
     expect(dead_code, reason = "only protocols use some of the helpers")
 )]
 
-// Jolteon and Simplex name this crate as a user would.
+// Jolteon, Simplex and Minimmit name this crate as a user would.
 #[cfg(feature = "built-in")]
 extern crate self as protocols;
 
@@ -152,6 +152,7 @@ pub static REGISTRY: &[Entry] = &[
     replication::hotstuff::ENTRY,
     Entry::of::<replication::ordering::Ordered<replication::jolteon::Jolteon>>(),
     Entry::of::<coordination::lease::Lease>(),
+    Entry::of::<replication::ordering::Ordered<replication::minimmit::Minimmit>>(),
     Entry::of::<replication::paxos::Paxos>(),
     Entry::of::<replication::paxos::Paxos<replication::machine::Store>>(),
     Entry::of::<replication::mysticeti::Mysticeti>(),

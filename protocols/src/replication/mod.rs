@@ -14,6 +14,7 @@ pub mod epaxos;
 pub mod hotstuff;
 pub mod jolteon;
 pub mod simplex;
+pub mod minimmit;
 pub mod tendermint;
 pub mod mysticeti;
 pub mod primary_backup;

@@ -3,6 +3,7 @@
 use protocols::replication::chain::CERTIFICATE_UNIQUENESS;
 use protocols::replication::hotstuff::{Config as HotStuffs, HotStuff};
 use protocols::replication::jolteon::Jolteon;
+use protocols::replication::minimmit::Minimmit;
 use protocols::replication::mysticeti::Mysticeti;
 use protocols::replication::ordering::{self, Mempool, Ordered};
 use protocols::replication::simplex::Simplex;
@@ -190,6 +191,39 @@ fn simplex_is_final_after_three_message_delays() {
 #[test]
 fn simplex_survives_as_many_liars_as_it_promises() {
     survives_liars::<Ordered<Simplex>>();
+}
+
+/// The proposal and the votes.
+#[test]
+fn minimmit_is_final_after_two_message_delays() {
+    for n in [6, 11] {
+        let run = quiet::<Ordered<Minimmit>>(n, Default::default()).run(1);
+        assert_eq!(value(run.metrics.decide_max_ms), 2.0 + 2.0);
+    }
+}
+
+#[test]
+fn minimmit_survives_one_liar_among_five_and_one() {
+    for (nodes, liars) in sampling::sample(1, [(6, vec![0]), (6, vec![3]), (11, vec![0, 1])]) {
+        for strategy in [Strategy::Mute, Strategy::Equivocate, Strategy::Forge, Strategy::Twins] {
+            holds(&with_liars::<Ordered<Minimmit>>(nodes, &liars, strategy), 2);
+        }
+    }
+}
+
+/// Two of six stop all commits, or fork the chain.
+#[test]
+fn one_liar_more_divides_minimmit_or_stops_it() {
+    for (strategy, verdict) in
+        [(Strategy::Equivocate, Verdict::Unsafe), (Strategy::Mute, Verdict::Stalled)]
+    {
+        let experiment = with_liars::<Ordered<Minimmit>>(6, &[0, 1], strategy);
+        let is_broken = |seed| {
+            let run = experiment.run(seed);
+            run.verdict == verdict && !run.assumptions_held
+        };
+        assert!((0..20).any(is_broken), "no run is {verdict:?}");
+    }
 }
 
 /// n0 keeps its batches from n1, and answers no fetch. Totality holds only if n1 gets them from the other signers.

@@ -114,6 +114,7 @@ const MEASURED: &[Described] = &[
     Described::VOTERS,
     Described::FAILED_CALLS,
     Described::BLOCK_INTERVAL,
+    Described::FINALITY,
 ];
 
 /// The problem of the replicated log.

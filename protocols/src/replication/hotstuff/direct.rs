@@ -107,7 +107,9 @@ impl Host for Direct<'_, '_> {
         block.batch.as_slice().len()
     }
 
-    fn execute(&mut self, block: &Block, is_booting: bool) {
+    fn execute(&mut self, block: &Block, height: u64, is_booting: bool) {
+        self.ctx.count_block_under_load(height);
+        block.batch.count_commit(self.ctx);
         self.transactions.commit(&block.batch, is_booting, self.ctx);
     }
 }

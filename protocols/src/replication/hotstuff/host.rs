@@ -43,7 +43,7 @@ pub(super) trait Host {
     /// Whether the parts of a block belong together, and its content is valid.
     fn is_sound(&self, block: &Block) -> bool;
     fn requests_in(&self, block: &Block) -> usize;
-    fn execute(&mut self, block: &Block, is_booting: bool);
+    fn execute(&mut self, block: &Block, height: u64, is_booting: bool);
 }
 
 /// The first group of those methods, for a host with a field `ctx`.

@@ -201,7 +201,7 @@ impl Host for OnLayer<'_, '_, '_> {
         self.payloads.of(block).requests().as_slice().len()
     }
 
-    fn execute(&mut self, block: &Block, _: bool) {
+    fn execute(&mut self, block: &Block, _: u64, _: bool) {
         self.ctx.commit(Id::of(&block.header.id()), self.payloads.of(block));
     }
 }

@@ -27,7 +27,7 @@ use sim_core::simulation::Entry;
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants, Reply};
 use super::ordering::config::Submission;
-use super::ordering::pacing::{self, Rules};
+use super::ordering::pacing::{self, Reputation, Rules};
 use super::ordering::{Mempool, Ordered, client::ServesClients, wire::payloads};
 use super::pbft::{certificates, message::Request};
 use crate::problem::log::{AGREEMENT, Command, DURABILITY, Log, PREFIX_AGREEMENT};
@@ -127,7 +127,7 @@ impl Protocol for HotStuff {
     const MOST_NODES: u32 = 2_000;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);
     const EXTRA_KEYS: Option<ExtraKeys> = Some(Submission::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[Rules::KEYS, config::Pool::KEYS];
+    const MORE_KEYS: &'static [ExtraKeys] = &[Rules::KEYS, Reputation::KEYS, config::Pool::KEYS];
     type Problem = Log;
     type Config = Config;
     type Message = Message;

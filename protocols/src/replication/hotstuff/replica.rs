@@ -372,7 +372,7 @@ impl Consensus {
             self.milestones.push(Milestone::Committed { height: self.height, block: id });
             let voters = || block.justify.votes.iter().map(Signature::signer).collect();
             self.pacemaker.commit(block.header.view, voters);
-            ctx.execute(&block, self.is_booting);
+            ctx.execute(&block, self.height, self.is_booting);
         }
         self.committed = last.header;
         self.pacemaker.succeed();

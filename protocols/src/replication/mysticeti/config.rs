@@ -2,11 +2,13 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::extras::Extras;
 use sim_core::id::Cluster;
 use sim_core::pacing::Pacing;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
+use crate::replication::ordering::pacing;
 use crate::replication::pbft::certificates;
 use crate::support::config_errors::ConfigErrors;
 
@@ -44,8 +46,8 @@ impl Default for Config {
 }
 
 impl Config {
-    pub(super) const fn pacing(&self) -> Pacing {
-        Pacing::USUAL.with_timeout(self.view_change_timeout)
+    pub(super) fn pacing(&self, extras: &Extras) -> Pacing {
+        pacing::of(Pacing::USUAL.with_timeout(self.view_change_timeout), extras)
     }
 
     pub(super) fn config_errors(&self, cluster: Cluster) -> Vec<ConfigError> {

@@ -48,19 +48,25 @@ impl Replica {
     /// Asks for what it lacks, each time another replica.
     fn fetch(&mut self, is_due: impl Fn(u32) -> bool, ctx: &mut Context<'_>) {
         let mut asked: SortedMap<NodeId, Vec<Reference>> = SortedMap::new();
-        let lacking = self.suspended.lacking(&self.dag, self.me).into_iter();
-        for Lacking { block, authors, looks } in lacking.filter(|lacking| is_due(lacking.looks)) {
+        let lacking = self.suspended.lacking(&self.dag, self.me);
+        for Lacking { block, authors, looks } in lacking.iter().filter(|it| is_due(it.looks)) {
             let times = looks.checked_ilog2().unwrap_or(0) as usize;
             if let Some(author) = authors.get(times % authors.len().max(1)) {
-                asked.entry(*author).or_default().push(block);
+                asked.entry(*author).or_default().push(*block);
             }
         }
         let after = self.dag.quorum_round();
-        for (author, blocks) in asked {
+        for (author, mut blocks) in asked {
             // For a gap of whole rounds, each of them would send the same blocks.
             let is_far = blocks.iter().any(|it| it.round > after + 1);
             if is_far && !self.asked.again(ctx.config().view_change_timeout, ctx) {
                 continue;
+            }
+
+            // A part is of no use without the older blocks that it refers to, and it would hold up a request for them.
+            if is_far && ctx.payload() > 0 {
+                blocks.retain(|it| it.round > after);
+                blocks.extend(lacking.iter().map(|it| it.block).filter(|it| it.round <= after));
             }
             ctx.announce(marks::BLOCK_FETCHED.reached());
             ctx.send(author, Message::Fetch { blocks: blocks.into(), after });

@@ -39,6 +39,8 @@ pub struct Leaders {
     quorum: usize,
     /// How many there are in each round.
     number: u32,
+    /// The rounds in a row with the same ones.
+    rounds_of_turn: Round,
     next: Slot,
     /// What is decided from the next one on.
     decided: SortedMap<Slot, Decision>,
@@ -53,7 +55,20 @@ impl Leaders {
     /// Begins with the first leader of round 1.
     pub const fn new(cluster: Cluster, quorum: usize, number: u32) -> Self {
         let next = Slot { round: 1, rank: 0 };
-        Self { cluster, quorum, number, next, decided: SortedMap::new() }
+        Self { cluster, quorum, number, rounds_of_turn: 1, next, decided: SortedMap::new() }
+    }
+
+    pub(super) fn with_rounds_of_turn(self, rounds: u32) -> Self {
+        Self { rounds_of_turn: rounds.into(), ..self }
+    }
+
+    /// The turn to which a round belongs.
+    pub(super) const fn turn(&self, round: Round) -> Round {
+        round / self.rounds_of_turn
+    }
+
+    pub(super) const fn replica(&self, slot: Slot) -> NodeId {
+        replica(self.cluster, Slot { round: self.turn(slot.round), ..slot })
     }
 
     /// The first round with a leader that is not committed or skipped.
@@ -79,7 +94,7 @@ impl Leaders {
         let votes: Vec<_> = votes.filter_map(|vote| dag.get(*vote)).collect();
         let ranks = 0..self.number;
         let certified = ranks.filter_map(|rank| {
-            let leader = replica(self.cluster, Slot { round: round + 1 - WAVE, rank });
+            let leader = self.replica(Slot { round: round + 1 - WAVE, rank });
             let mut blocks = dag.blocks_of(leader, round + 1 - WAVE);
             blocks.find(|proposal| {
                 let votes =
@@ -100,7 +115,7 @@ impl Leaders {
         let has_quorum = |proposal| self.votes(proposal, dag) >= self.quorum;
         slot < self.next
             || self.decided.contains_key(&slot)
-            || dag.blocks_of(replica(self.cluster, slot), round).any(has_quorum)
+            || dag.blocks_of(self.replica(slot), round).any(has_quorum)
             || dag.authors(round + 1, |_| true) == self.cluster.n as usize
     }
 
@@ -132,7 +147,7 @@ impl Leaders {
         if dag.authors(round + 1, |_| true) < self.quorum {
             return None;
         }
-        let leader = replica(self.cluster, slot);
+        let leader = self.replica(slot);
         let enough = if ctx.mutant("D01") { 1 } else { self.quorum };
         let is_committed = |proposal: &Reference| {
             dag.authors(round + 2, |it| it.certifies.contains(proposal)) >= enough
@@ -159,7 +174,7 @@ impl Leaders {
                 None => later = self.after(later),
             }
         };
-        let leader = replica(self.cluster, slot);
+        let leader = self.replica(slot);
         let last = if ctx.mutant("D03") { round } else { round + 2 };
         let history = dag.history(&[anchor], |it| it.block.reference.round >= last);
         let is_proposal = |it: &Reference| (it.round, it.author) == (round, leader);

@@ -11,7 +11,7 @@
 //! - Rounds begin only while a request waits.
 //! - By default clients submit to all replicas. So that blocks do not repeat each other, the leader takes
 //!   those that wait longest, and each replica after it the next ones. Requests with a payload are divided evenly instead.
-//! - Leaders take turns, whether they failed before or not; old blocks are kept. The fast path for assets
+//! - Leaders take turns of `leader_views` rounds, whether they failed before or not; old blocks are kept. The fast path for assets
 //!   (Mysticeti-FPC) and changes of the replicas are left out.
 
 use sim_core::audit::{RestartCheck, StepCheck};
@@ -29,6 +29,7 @@ use sim_core::rising::{Readings, RisingNumber, Scope};
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants, Reply};
 use super::ordering::config::Submission;
+use super::ordering::pacing::{self, Rules, Turns};
 use super::ordering::{client::ServesClients, wire::payloads};
 use super::pbft::{certificates, message::Request};
 use crate::problem::log::{AGREEMENT, Command, DURABILITY, Log, PREFIX_AGREEMENT, TERMINATION};
@@ -138,11 +139,12 @@ impl Protocol for Mysticeti {
         name: "sui",
         source: "MystenLabs/sui, consensus/config/src/parameters.rs of 2026; without the least time between rounds, \
                  50 ms",
-        settings: "view_change_timeout = \"200ms\"\nleaders = 1\nbatch = 512",
+        settings: "view_change_timeout = \"200ms\"\nleaders = 1\nleader_views = 1\nbatch = 512",
     }];
     const MOST_NODES: u32 = 100;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);
     const EXTRA_KEYS: Option<ExtraKeys> = Some(Submission::KEYS);
+    const MORE_KEYS: &'static [ExtraKeys] = &[Turns::KEYS, Rules::KEYS];
     type Problem = Log;
     type Config = Config;
     type Message = Message;
@@ -168,8 +170,12 @@ impl Protocol for Mysticeti {
         }
     }
 
-    fn pacing(config: &Config, _: &Extras) -> Option<Pacing> {
-        Some(config.pacing())
+    fn pacing(config: &Config, extras: &Extras) -> Option<Pacing> {
+        Some(config.pacing(extras))
+    }
+
+    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
+        pacing::errors(extras)
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {

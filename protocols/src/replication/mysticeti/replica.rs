@@ -11,7 +11,7 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::time::{Duration, Time};
 
 use super::dag::Dag;
-use super::leaders::{self, Leaders, Slot, WAVE};
+use super::leaders::{Leaders, Slot, WAVE};
 use super::marks;
 use super::message::{Block, Message, Record, Reference, Round};
 use super::suspended::Suspended;
@@ -41,6 +41,8 @@ pub struct Replica {
     since: Time,
     /// How many rounds in a row it did not wait any longer for the leader.
     failures: u32,
+    /// The last turn whose leader it has waited for in vain. It waits for none of its further blocks.
+    given_up: Option<Round>,
     /// Until when it waits for a leader.
     waits_until: Option<Time>,
     /// The replicas whose connections were closed, and from which nothing has come since.
@@ -84,11 +86,13 @@ impl Replica {
             cluster,
             quorum,
             dag: Dag::new(cluster, quorum, ctx.mutant("D04")),
-            leaders: Leaders::new(cluster, quorum, ctx.config().leaders),
+            leaders: Leaders::new(cluster, quorum, ctx.config().leaders)
+                .with_rounds_of_turn(ctx.config().pacing(ctx.extras()).leader_views),
             last: None,
             referred: vec![0; cluster.n as usize],
             since: ctx.elapsed(),
             failures: 0,
+            given_up: None,
             waits_until: None,
             disconnected: NodeSet::EMPTY,
             suspended: Suspended::default(),
@@ -245,6 +249,7 @@ impl Replica {
     /// authors.
     fn commit(&mut self, leader: Reference, ctx: &mut Context<'_>) {
         self.height += 1;
+        ctx.count_block_under_load(self.height);
         self.milestones.push(Milestone::Committed { height: self.height, block: leader.digest });
         let from = if ctx.mutant("D06") {
             self.dag.rounds(leader.round, leader.round).map(|(reference, _)| reference).collect()
@@ -253,6 +258,7 @@ impl Replica {
         };
         for block in self.dag.history(&from, |it| !it.is_committed) {
             let block = self.dag.commit(block);
+            block.batch.count_commit(ctx);
             // The blocks that commit it are on the disks of their authors.
             ctx.wait_for(DiskMark::NONE);
             self.transactions.commit(&block.batch, self.is_booting, ctx);
@@ -276,30 +282,45 @@ impl Replica {
     /// Whether it need not wait: it has the block of the last round's leader, and the votes for the one
     /// before, or is behind. Like the authors' code, it waits only for replicas that are connected.
     fn is_ready(&self, round: Round) -> bool {
-        let is_awaited = |node: NodeId| {
-            !self.disconnected.contains(node)
-                && self.dag.blocks_of(node, round - 1).next().is_none()
-        };
-        let leader = leaders::replica(self.cluster, Slot { round: round - 1, rank: 0 });
-        let has_leader = round == 1 || !is_awaited(leader);
+        let has_leader = !self.lacks_leader(round) || self.has_given_up(round);
         let has_votes = round <= 2
             || self.leaders.is_settled(round - 2, &self.dag)
-            || !self.cluster.nodes().any(is_awaited);
+            || !self.cluster.nodes().any(|node| self.is_awaited(node, round));
         has_leader && has_votes || self.dag.quorum_round() >= round
+    }
+
+    /// Whether the block of a replica in the round before this one may still come.
+    fn is_awaited(&self, node: NodeId, round: Round) -> bool {
+        !self.disconnected.contains(node) && self.dag.blocks_of(node, round - 1).next().is_none()
+    }
+
+    fn lacks_leader(&self, round: Round) -> bool {
+        round > 1
+            && self.is_awaited(self.leaders.replica(Slot { round: round - 1, rank: 0 }), round)
+    }
+
+    /// Whether it has given up the leader of the round before this one.
+    fn has_given_up(&self, round: Round) -> bool {
+        self.given_up == Some(self.leaders.turn(round - 1))
     }
 
     /// Makes the blocks that are due.
     fn advance(&mut self, ctx: &mut Context<'_>) {
         while let Some(round) = self.next_round() {
             if self.is_ready(round) {
-                self.failures = 0;
+                if !self.has_given_up(round) {
+                    self.failures = 0;
+                }
             } else {
-                let timeout = ctx.config().pacing().timeout_after(self.failures);
+                let timeout = ctx.config().pacing(ctx.extras()).timeout_after(self.failures);
                 let until = self.since + timeout;
                 if ctx.elapsed() < until {
                     return self.wait(until, ctx);
                 }
                 self.failures += 1;
+                if self.lacks_leader(round) {
+                    self.given_up = Some(self.leaders.turn(round - 1));
+                }
                 ctx.announce(ProtocolEvent::ViewChanged { term: round });
             }
             self.propose(round, ctx);
@@ -323,7 +344,7 @@ impl Replica {
             .filter(|it| it.round + 1 == round || it.round > self.referred[it.author.index()])
             .collect();
         let n = Round::from(self.cluster.n);
-        let rank = (Round::from(self.me.0) + n - round % n) % n;
+        let rank = (Round::from(self.me.0) + n - self.leaders.turn(round) % n) % n;
         if rank == 0 {
             ctx.announce(ProtocolEvent::Leader { term: round });
         }
@@ -337,7 +358,8 @@ impl Replica {
             0 => self.batch(rank as u32, &parents, ctx),
             _ => self.even_share(round, &parents, ctx),
         });
-        ctx.count_batch(batch.as_slice().len() >= ctx.operations(ctx.config().batch) as usize);
+        let is_full = batch.as_slice().len() >= ctx.operations(ctx.config().batch) as usize;
+        batch.count_proposal(is_full, ctx);
 
         let block = Arc::new(Block::new(round, parents, batch, ctx.signer()));
         self.add(Arc::clone(&block), ctx);

@@ -65,7 +65,14 @@ impl<P: OrderingProtocol> Context<'_, '_, P> {
     /// the proposal extends; their requests are left out. All other requests are offered until they are committed, so
     /// an abandoned block loses none.
     pub fn next_payload<'p>(&mut self, pending: impl IntoIterator<Item = &'p Payload>) -> Payload {
-        let pending = pending.into_iter();
+        let payload = self.offer(pending.into_iter());
+        if let Some(content) = payload.id() {
+            self.inner.count_proposal(content.0);
+        }
+        payload
+    }
+
+    fn offer<'p>(&mut self, pending: impl Iterator<Item = &'p Payload>) -> Payload {
         if self.layer.is_shared {
             return self.layer.mempool.offer(pending);
         }
@@ -93,6 +100,11 @@ impl<P: OrderingProtocol> Context<'_, '_, P> {
         let layer = &mut *self.layer;
         layer.height += 1;
         layer.milestones.push(Milestone::Committed { height, block: block.0 });
+
+        self.inner.count_block_under_load(layer.height);
+        if let Some(content) = payload.id() {
+            self.inner.count_commit(content.0);
+        }
 
         layer.mempool.order(payload);
         layer.mempool.execute(&mut layer.transactions, layer.is_booting, self.inner);

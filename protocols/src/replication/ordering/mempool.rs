@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use sim_core::coverage::CoverageMark;
-use sim_core::id::{NodeId, OpId};
+use sim_core::id::{NodeId, NodeSet, OpId};
 use sim_core::protocol::{Context, DiskMark};
 use sim_core::time::Duration;
 
@@ -64,6 +64,17 @@ pub(super) trait Host: ServesClients<Config = Config> {
     const RECORD: fn(Batch) -> Self::Record;
 }
 
+/// A batch at its author.
+#[derive(Clone, Debug, Hash)]
+struct Own {
+    /// Its place among the batches of its author.
+    number: u64,
+    /// The timeouts since it was sent, or found to be lost.
+    age: u32,
+    /// The replicas that have got it again for that reason.
+    repaired: NodeSet,
+}
+
 /// One replica's part of the mempool.
 #[derive(Clone, Debug, Hash, Default)]
 pub(super) struct SharedMempool {
@@ -71,8 +82,14 @@ pub(super) struct SharedMempool {
     batches: BTreeMap<Id, Batch>,
     /// By client: the sequence number after the last one in these batches.
     stored_until: Vec<u32>,
-    /// Its own batches that are not ordered, each with its age in timeouts.
-    own: BTreeMap<Id, u32>,
+    /// Its own batches that are not ordered.
+    own: BTreeMap<Id, Own>,
+    /// Those that have outlived a timeout, by their numbers. A younger one may only have been overtaken.
+    overdue: BTreeMap<u64, Id>,
+    /// How many batches it has sent since its start.
+    sealed: u64,
+    /// By replica: the number of the newest of these that it has acknowledged.
+    reached: BTreeMap<NodeId, u64>,
     acknowledgements: Votes<Stored>,
     /// The certificates that wait for a commit, in the order of their arrival.
     available: Vec<Certificate<Stored>>,
@@ -112,7 +129,9 @@ impl SharedMempool {
     pub(super) fn order(&mut self, payload: &Payload) {
         for certificate in payload.certificates() {
             if self.ordered.insert(certificate.batch) {
-                self.own.remove(&certificate.batch);
+                if let Some(own) = self.own.remove(&certificate.batch) {
+                    self.overdue.remove(&own.number);
+                }
                 self.waiting.remove(&certificate.batch);
                 self.unexecuted.push_back(certificate.clone());
             }
@@ -163,9 +182,11 @@ impl SharedMempool {
         match message {
             Message::Batch(batch) => self.acknowledge(from, batch, ctx),
             Message::Stored(vote) => {
-                if self.own.contains_key(&vote.batch)
-                    && let Some(certificate) = self.acknowledgements.add(vote, self.quorum)
-                {
+                let Some(&Own { number, .. }) = self.own.get(&vote.batch) else { return false };
+                let (signer, certificate) =
+                    (vote.signer(), self.acknowledgements.add(vote, self.quorum));
+                self.repair(signer, number, ctx);
+                if let Some(certificate) = certificate {
                     Self::broadcast(Message::Available(certificate.clone()), ctx);
                     return self.admit(certificate);
                 }
@@ -221,7 +242,11 @@ impl SharedMempool {
 
         // After a retry, another replica may have had the very same batch ordered.
         if !self.ordered.contains(&id) {
-            self.own.insert(id, 0);
+            self.sealed += 1;
+            let own = Own { number: self.sealed, age: 0, repaired: NodeSet::EMPTY };
+            if let Some(earlier) = self.own.insert(id, own) {
+                self.overdue.remove(&earlier.number);
+            }
             self.start(Timer::Repeat, ctx.config().view_change_timeout, ctx);
             Self::broadcast(Message::Batch(batch.clone()), ctx);
         }
@@ -272,10 +297,44 @@ impl SharedMempool {
         is_new
     }
 
+    /// Handles that a replica has acknowledged the batch with this number. Older ones that it has not were lost, as in a
+    /// partition, and the link works again. So they leave now, a part for each acknowledgement, and not each at its own
+    /// next repetition.
+    fn repair<H: Host>(&mut self, to: NodeId, number: u64, ctx: &mut Context<'_, H>) {
+        if to == ctx.me() {
+            return;
+        }
+        let reached = self.reached.entry(to).or_default();
+        *reached = number.max(*reached);
+
+        let mut lost = Vec::new();
+        for (_, &id) in self.overdue.range(..*reached) {
+            if !self.own[&id].repaired.contains(to)
+                && !self.waiting.contains(&id)
+                && !self.acknowledgements.has(&Stored { batch: id }, to)
+            {
+                lost.push(id);
+            }
+        }
+        if lost.is_empty() || ctx.is_congested(to, ctx.config().view_change_timeout) {
+            return;
+        }
+
+        let requests = lost.iter().map(|id| self.batches[id].as_slice().len());
+        lost.truncate(catch_up::blocks(requests, 1, ctx));
+        for id in lost {
+            let own = self.own.get_mut(&id).expect("it was found there");
+            own.age = 0;
+            own.repaired.insert(to);
+            ctx.send(to, H::MESSAGE(Message::Batch(self.batches[&id].clone())));
+        }
+    }
+
     /// Sends again what may have been lost of its own batches.
     fn repeat<H: Host>(&mut self, ctx: &mut Context<'_, H>) {
         let timeout = ctx.config().view_change_timeout;
-        for (&id, age) in &mut self.own {
+        for (&id, Own { number, age, .. }) in &mut self.own {
+            self.overdue.insert(*number, id);
             *age += 1;
             let is_due = *age > 1 && (age.is_power_of_two() || age.is_multiple_of(RAREST_REPEAT));
             if !is_due {

@@ -21,7 +21,7 @@ use super::envelope::{Content, Envelope, Owner, Record, Timer};
 use super::invariants::Invariants;
 use super::mempool::{self, BATCH_FETCHED, SharedMempool};
 use super::pacemaker::Pacemaker;
-use super::pacing::{self, Rules, Turns};
+use super::pacing::{self, Reputation, Rules, Turns};
 use super::transactions::Transactions;
 use super::wire::payloads;
 use crate::problem::log::{Command, Log};
@@ -85,7 +85,7 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
     const ROTATES_LEADER: bool = P::ROTATES_LEADER;
     const EXTRA_KEYS: Option<ExtraKeys> = P::SETTINGS;
     const MORE_KEYS: &'static [ExtraKeys] =
-        if P::PACING.is_some() { &[Turns::KEYS, Rules::KEYS] } else { &[] };
+        if P::PACING.is_some() { &[Turns::KEYS, Rules::KEYS, Reputation::KEYS] } else { &[] };
     const CLIENTS_ON_NETWORK: bool = true;
     const EVENT_COST: u32 = 2;
     const MOST_NODES: u32 = 500;

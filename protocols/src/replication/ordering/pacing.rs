@@ -10,7 +10,7 @@ use sim_core::settings::ConfigError;
 /// Apart from the others, since HotStuff has this key in its own configuration.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-pub(super) struct Turns {
+pub(crate) struct Turns {
     /// Number of views in a row with one leader, which loses the rest of them at a timeout; default: the fewest with which
     /// all compared protocols stay live.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -33,6 +33,12 @@ pub(crate) struct Rules {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(max = 64), extend("x-drawn" = false))]
     growth_steps: Option<u32>,
+}
+
+/// Apart from the others, since it needs a chain whose certificates show who votes.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Reputation {
     /// Whether a leader that has failed is passed over until it votes again; default: false.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -56,16 +62,21 @@ enum Word {
 }
 
 impl Turns {
-    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["leader_views"]);
+    pub(crate) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["leader_views"]);
+}
+
+impl Reputation {
+    pub(crate) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["leader_reputation"]);
 }
 
 impl Rules {
-    pub(crate) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&[
-        "timeout_factor",
-        "growth_after",
-        "growth_steps",
-        "leader_reputation",
-    ]);
+    pub(crate) const KEYS: ExtraKeys =
+        ExtraKeys::of::<Self>(&["timeout_factor", "growth_after", "growth_steps"]);
+
+    /// Whether a scenario sets any of them.
+    pub(crate) const fn are_set(self) -> bool {
+        self.timeout_factor.is_some() || self.growth_after.is_some() || self.growth_steps.is_some()
+    }
 
     fn factor(self) -> Option<f64> {
         Some(match self.timeout_factor? {
@@ -87,7 +98,8 @@ pub(crate) fn of(mut pacing: Pacing, extras: &Extras) -> Pacing {
     pacing.leader_views = turns.leader_views.unwrap_or(pacing.leader_views);
     pacing.growth_after = rules.growth_after.unwrap_or(pacing.growth_after);
     pacing.growth_steps = rules.growth_steps.unwrap_or(pacing.growth_steps).min(64);
-    pacing.has_reputation = rules.leader_reputation.unwrap_or(pacing.has_reputation);
+    let Reputation { leader_reputation } = extras.settings();
+    pacing.has_reputation = leader_reputation.unwrap_or(pacing.has_reputation);
     pacing
 }
 

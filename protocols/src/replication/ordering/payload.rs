@@ -52,7 +52,7 @@ impl Payload {
         self.0.is_none()
     }
 
-    fn id(&self) -> Option<Id> {
+    pub(super) fn id(&self) -> Option<Id> {
         self.0.as_ref().map(|it| it.id)
     }
 

@@ -57,7 +57,7 @@ impl Transactions {
     ) -> Batch {
         let pending = pending.into_iter().flat_map(Batch::as_slice).map(|request| request.op);
         let batch = self.next(most, &pending.collect());
-        ctx.count_batch(batch.as_slice().len() >= most as usize);
+        batch.count_proposal(batch.as_slice().len() >= most as usize, ctx);
         batch
     }
 

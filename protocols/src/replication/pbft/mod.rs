@@ -51,6 +51,7 @@ mod config;
 pub mod decision;
 pub mod replica;
 mod normal;
+mod counting;
 mod checkpoint;
 mod recovery;
 pub mod client;

@@ -76,9 +76,9 @@ impl<M: Machine> Replica<M> {
                 return;
             }
             room = room.saturating_sub(taken.len());
-            ctx.count_batch(waiting > most);
             self.assigned += 1;
             let batch = Batch::of(&taken);
+            batch.count_proposal(waiting > most, ctx);
             let proposal =
                 Proposal { view: self.view, sequence: self.assigned, digest: batch.digest() };
             let seal = self.rules.seal(ctx.signer(), Phase::PrePrepare, &proposal);
@@ -254,6 +254,8 @@ impl<M: Machine> Replica<M> {
             self.log.get(self.executed + 1).and_then(|slot| slot.committed.clone())
         {
             self.executed += 1;
+            ctx.count_block_under_load(self.executed);
+            batch.count_commit(ctx);
             for request in batch.as_slice() {
                 self.execute_request(request, ctx);
             }

@@ -19,7 +19,7 @@ pub struct Config {
     #[schemars(extend("x-above-zero" = "300ms"))]
     #[schemars(extend("x-round-trip" = true))]
     pub view_change_timeout: Duration,
-    /// Time that each further round adds to the timeout of each step.
+    /// Time that each further round adds to the timeout of each step, unless `timeout_factor` is set.
     #[schemars(extend("x-above-zero" = "100ms"))]
     #[schemars(extend("x-paced" = true))]
     pub timeout_growth: Duration,

@@ -13,6 +13,7 @@ use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
+use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
     self, Assumptions, ClusterView, ConfigError, Contract, Mutant, Preset, Protocol, QuorumGroup,
@@ -21,6 +22,7 @@ use sim_core::protocol::{
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants, Reply};
+use super::ordering::pacing::{self, Rules};
 use super::ordering::{Submit, client::ServesClients, wire::payloads};
 use super::pbft::{certificates, message::Request};
 use crate::problem::log::{AGREEMENT, Command, DURABILITY, Log, PREFIX_AGREEMENT, TERMINATION};
@@ -114,6 +116,7 @@ impl Protocol for Tendermint {
     }];
     const MOST_NODES: u32 = 500;
     const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);
+    const MORE_KEYS: &'static [ExtraKeys] = &[Rules::KEYS];
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);
     type Problem = Log;
     type Config = Config;
@@ -145,7 +148,15 @@ impl Protocol for Tendermint {
     }
 
     fn config_errors_with(config: &Config, cluster: Cluster, extras: &Extras) -> Vec<ConfigError> {
-        [config.config_errors(cluster), extras.settings::<MoreConfig>().errors(cluster)].concat()
+        let of_extras = extras.settings::<MoreConfig>().errors(cluster);
+        [config.config_errors(cluster), of_extras, pacing::errors(extras)].concat()
+    }
+
+    /// Unless a scenario sets the common growth, each round adds `timeout_growth`, as in the paper. A proposer cannot keep
+    /// its turn: replicas need not agree on the round in which a height was decided, and so on who has failed.
+    fn pacing(config: &Config, extras: &Extras) -> Option<Pacing> {
+        let usual = Pacing::USUAL.with_timeout(config.view_change_timeout);
+        extras.settings::<Rules>().are_set().then(|| pacing::of(usual, extras))
     }
 
     fn refine_contract(

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use sim_core::id::{Cluster, NodeId, NodeSet};
 use sim_core::map::SortedMap;
 use sim_core::order::Order as _;
-use sim_core::protocol::{DiskMark, Stored};
+use sim_core::protocol::{DiskMark, Protocol as _, Stored};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::signature::Signature;
 use sim_core::time::{Duration, Time};
@@ -21,7 +21,7 @@ use super::message::{
     Certificate, Decision, Height, Message, Phase, Proposal, Record, Round, Vote,
 };
 use super::validators::Validators;
-use super::{Context, Timer};
+use super::{Context, Tendermint, Timer};
 use crate::replication::catch_up;
 use crate::replication::chain::{IdlePoll, Milestone, Transactions};
 use crate::replication::pbft::message::{Batch, Fingerprint, Request};
@@ -317,8 +317,11 @@ impl Replica {
             Step::Prevote => timeouts.timeout_prevote,
             Step::Precommit => timeouts.timeout_precommit,
         };
-        let growth = config.timeout_growth * u64::from(self.round);
-        let patience = first.unwrap_or(config.view_change_timeout) + growth;
+        let first = first.unwrap_or(config.view_change_timeout);
+        let patience = match Tendermint::pacing(config, ctx.extras()) {
+            Some(pacing) => pacing.with_timeout(first).timeout_after(self.round),
+            None => first + config.timeout_growth * u64::from(self.round),
+        };
         self.deadlines.insert(step, ctx.elapsed() + patience);
         ctx.set_timer(Timer::Step(step), patience);
     }
@@ -339,7 +342,8 @@ impl Replica {
                 (self.transactions.next(ctx.operations(ctx.config().batch), &BTreeSet::new()), None)
             }
         };
-        ctx.count_batch(batch.as_slice().len() >= ctx.operations(ctx.config().batch) as usize);
+        let is_full = batch.as_slice().len() >= ctx.operations(ctx.config().batch) as usize;
+        batch.count_proposal(is_full, ctx);
         let signature = ctx.signer().sign("proposal", &());
         let mut proposal = Proposal { height, round, batch, valid, signature };
         proposal.signature = ctx.signer().sign("proposal", &proposal.claim());
@@ -571,7 +575,10 @@ impl Replica {
         self.stop_waiting(ctx);
         if self.empty_blocks.is_some() {
             ctx.count_block(decision.commit.vote.height);
+        } else {
+            ctx.count_block_under_load(decision.commit.vote.height);
         }
+        decision.batch.count_commit(ctx);
         self.note(true, ctx);
         self.rest(ctx.config().commit_pause, ctx);
         for (from, message) in std::mem::take(&mut self.early) {
