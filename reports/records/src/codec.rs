@@ -585,6 +585,10 @@ fn stored(metrics: &'static [Metric], count: usize) -> Vec<&'static Metric> {
     const OF_FAILOVERS: [&str; 3] = ["lost_writes_count", "lost_span_ms", "two_primaries_ms"];
     let mut own: Vec<&Metric> = metrics.iter().collect();
     if count < own.len() {
+        // What version 0.1.9 added.
+        own.retain(|metric| **metric != Described::FINALITY.metric);
+    }
+    if count < own.len() {
         // What version 0.1.8 added.
         own.retain(|metric| **metric != Described::BLOCK_INTERVAL.metric);
     }

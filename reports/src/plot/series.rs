@@ -156,7 +156,8 @@ pub(super) fn named<'a>(
     points: Vec<&'a Point>,
     most: usize,
 ) -> Shown<(&'a Point, String)> {
-    Shown::of(points, most, "points").labelled(runs, &[], |point| point)
+    let names = if points.len() > most { labels(runs, &points, &[]) } else { Vec::new() };
+    Shown::of(points, most, "points").among(names).labelled(runs, &[], |point| point)
 }
 
 /// The parameters that tell these points apart, but for those in `except`.

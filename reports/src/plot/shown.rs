@@ -11,7 +11,12 @@ pub(super) struct Shown<T> {
     count: usize,
     /// What they are, in the plural.
     what: &'static str,
+    /// The names of those that are left out, if they are known.
+    omitted: Vec<String>,
 }
+
+/// A caption names at most so many that are left out.
+const MOST_NAMED: usize = 4;
 
 impl<T> Shown<T> {
     pub(super) fn of(all: Vec<T>, most: usize, what: &'static str) -> Self {
@@ -19,13 +24,20 @@ impl<T> Shown<T> {
         let chosen = evenly_spaced(count, most);
         let things = all.into_iter().enumerate().filter(|(place, _)| chosen.contains(place));
         let things = things.map(|(_, thing)| thing).collect();
-        Self { things, chosen: chosen.len(), count, what }
+        Self { things, chosen: chosen.len(), count, what, omitted: Vec::new() }
+    }
+
+    /// The same, with the names of all from which they were chosen.
+    pub(super) fn among(self, names: Vec<String>) -> Self {
+        let chosen = evenly_spaced(self.count, self.chosen);
+        let omitted = names.into_iter().enumerate().filter(|(place, _)| !chosen.contains(place));
+        Self { omitted: omitted.map(|(_, name)| name).collect(), ..self }
     }
 
     /// Something else, or several or nothing, of each.
     pub(super) fn flat_map<U, I: IntoIterator<Item = U>>(self, of: impl FnMut(T) -> I) -> Shown<U> {
-        let Self { things, chosen, count, what } = self;
-        Shown { things: things.into_iter().flat_map(of).collect(), chosen, count, what }
+        let Self { things, chosen, count, what, omitted } = self;
+        Shown { things: things.into_iter().flat_map(of).collect(), chosen, count, what, omitted }
     }
 
     /// The same of something else of each.
@@ -48,9 +60,12 @@ impl<T> Shown<T> {
 
     /// The same at the end of a caption; may be empty.
     pub(super) fn note(&self) -> String {
-        let Self { chosen, count, what, .. } = self;
-        let note = (count > chosen).then(|| format!(" {chosen} of {count} {what} are shown."));
-        note.unwrap_or_default()
+        let Self { chosen, count, what, omitted, .. } = self;
+        match omitted.len() {
+            _ if count == chosen => String::new(),
+            1..=MOST_NAMED => format!(" Not drawn: {}.", omitted.join("; ")),
+            _ => format!(" {chosen} of {count} {what} are shown."),
+        }
     }
 }
 
@@ -76,6 +91,8 @@ mod tests {
         let some = Shown::of((0..15).collect(), 6, "points");
         assert_eq!(some.things, [0, 2, 5, 8, 11, 14]);
         assert_eq!(some.note(), " 6 of 15 points are shown.");
+        let names = Vec::from_iter("abcdefg".chars().map(String::from));
+        assert_eq!(Shown::of(names.clone(), 6, "points").among(names).note(), " Not drawn: f.");
         assert!(some.left_out().is_some_and(|told| told.starts_with("6 of 15 points are drawn")));
     }
 }
