@@ -13,6 +13,9 @@ pub(crate) struct Assumed {
 /// The reason of a value that was only named, and not derived.
 pub(crate) const DEFAULT: &str = "default";
 
+/// The reason of a value that a side has only because of the others.
+pub(crate) const SHARED: &str = "the same for all compared protocols";
+
 impl Assumed {
     #[cfg(feature = "command-line")]
     pub(crate) fn is_default(&self) -> bool {

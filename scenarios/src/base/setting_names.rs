@@ -35,9 +35,12 @@ pub(crate) const SHORT: [(&str, &str); 18] = [
 
 /// Further short names, at the top of a file and in its matrix. On the command line they give way to the
 /// keys of a protocol.
-pub(crate) const SHORT_IN_FILES: [(&str, &str); 12] = [
+pub(crate) const SHORT_IN_FILES: [(&str, &str); 15] = [
     ("client_batch", "workload.client_batch"),
+    ("client_downlink", "workload.client_downlink"),
+    ("client_uplink", "workload.client_uplink"),
     ("cores", "workload.cores"),
+    ("downlink", "workload.downlink"),
     ("kilobyte_cost", "workload.kilobyte_cost"),
     ("payload", "workload.payload"),
     ("send_cost", "workload.send_cost"),

@@ -87,6 +87,11 @@ impl Terminal {
         self.extra_runs.unwrap_or(usual)
     }
 
+    /// The same for runs that decide a ranking, which must be the same in JSON as on the screen.
+    pub(crate) fn deciding_runs(&self) -> ExtraRuns {
+        self.extra_runs.unwrap_or(ExtraRuns::Bounded)
+    }
+
     /// The scenarios, settings and faults as they were typed, if all of them were plain words.
     pub(crate) fn plain_words(&self) -> Option<&str> {
         self.words.as_deref()

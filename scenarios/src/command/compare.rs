@@ -7,6 +7,7 @@ use sim_core::outcome::Metrics;
 
 use crate::base::diagnostic::{clean, did_you_mean};
 use crate::base::error::Error;
+use crate::base::pool::pool;
 use crate::base::terminal::{Terminal, Volume};
 use crate::cli::flags::CompareFlags;
 use crate::cli::{CompareArgs, Format};
@@ -16,7 +17,7 @@ use crate::findings::comparison::{Threshold, Wanted, rows, stat_of};
 use crate::findings::gate::{Gate, STATUS};
 use crate::findings::sensitivity::Sensitivity;
 use crate::findings::status::Status;
-use crate::findings::{caveat, ignored};
+use crate::findings::{caveat, equal_defaults, ignored};
 use crate::load::expect::Stat;
 use crate::load::grid::SIDES;
 use crate::load::point::inline;
@@ -96,15 +97,19 @@ pub(crate) fn compare_with(
     for (status, _) in statuses.iter_mut().zip(&compared.standings).filter(|it| it.1.is_unsafe) {
         *status = Status::Unsafe.max(*status);
     }
+    let jobs = super::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
+    let of_all_sides = plan
+        .as_ref()
+        .filter(|plan| plan.scenarios.len() == sides.len() && compared.curves.is_empty());
+    let with_budget = |runs| of_all_sides.and_then(|it| Some((it, Budget::of(runs, it, events)?)));
+    if let Some((plan, mut budget)) = with_budget(terminal.deciding_runs()) {
+        pool(jobs)?.install(|| equal_defaults::withdraw(&mut compared, plan, &mut budget));
+    }
     let gate = Gate::of((&thresholds, !args.fail_on.is_empty()), (&compared, statuses), &rows);
     let code = gate.exit_code();
     let mut extra = None;
-    if let Some(plan) = plan.as_ref().filter(|plan| plan.scenarios.len() == sides.len())
-        && compared.curves.is_empty()
-        && let Some(mut budget) = Budget::of(terminal.extra_runs(), plan, events)
-    {
-        let jobs = super::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
-        extra = Some(crate::base::pool::pool(jobs)?.install(|| Checked {
+    if let Some((plan, mut budget)) = with_budget(terminal.extra_runs()) {
+        extra = Some(pool(jobs)?.install(|| Checked {
             ignored: ignored::find(plan, &overrides, &mut budget),
             sensitivity: Sensitivity::of_ranking(&compared, plan, &mut budget),
         }));

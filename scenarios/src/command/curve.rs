@@ -1,10 +1,11 @@
 //! Turns the scenarios that say `curve = true` into their loads, for `sweep`, `test` and `compare`.
 
+use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Mutex, PoisonError};
 
 use rayon::prelude::*;
-use serde_json::{Map, json};
+use serde_json::json;
 use sim_core::progress::Probe;
 
 use crate::base::error::Error;
@@ -20,6 +21,7 @@ use crate::load::point::{Point, inline};
 use crate::load::scenario::{self, Overrides, Scenario};
 use crate::runs::peak;
 use crate::runs::plan::Plan;
+use crate::runs::stored_peaks::StoredPeaks;
 use crate::runs::watch::watched;
 
 /// Seconds between two lines of progress.
@@ -42,37 +44,40 @@ pub(super) fn is_wanted(points: &[Point], terminal: &Terminal) -> bool {
 }
 
 /// Searches for the peaks of a plan, and adds them to its `overrides`. Returns the plan with the loads of each curve, and
-/// where its settings were written.
+/// where its settings were written. Below `results`, the same search is made only once.
 pub(super) fn with_loads(
     plan: &Plan,
     overrides: &mut Overrides,
+    results: Option<&Path>,
     terminal: &Terminal,
 ) -> Result<(Plan, Sources), Error> {
-    let recorded: Vec<_> = plan.scenarios.iter().map(Scenario::recorded).collect();
-    let (mut peaks, mut found) = (Map::new(), overrides.clone());
-    let mut longer: Option<Plan> = None;
-    // A search may ask for a longer load instead, a few times at most.
-    loop {
-        let points = open(&longer.as_ref().unwrap_or(plan).points);
-        for (point, search) in points.iter().zip(search(&points, &plan.seeds, terminal)) {
-            peaks.insert(point.derived.curve.clone().unwrap_or_default(), json!(search?));
-        }
+    let stored = results.and_then(|results| StoredPeaks::of(results, plan));
+    let points = open(&plan.points);
+    let name = |point: &&Point| point.derived.curve.clone().unwrap_or_default();
 
-        found.set.truncate(overrides.set.len());
-        found.set.push(format!("{CURVE}={}", inline(&json!(peaks))));
-        let (scenarios, sources) =
-            scenario::restore_with_sources(&recorded, &found, Terminal::colours_errors())?;
-        let next = Plan::new(scenarios, Some(plan.seeds.clone()))?;
-        if open(&next.points).is_empty() {
-            *overrides = found;
-            return Ok((next, sources));
+    let mut peaks = stored.as_ref().map(StoredPeaks::read).unwrap_or_default();
+    if !points.iter().all(|point| peaks.contains_key(&name(point))) {
+        announce(points.len(), terminal);
+        for (point, search) in points.iter().zip(search(&points, &plan.seeds, terminal)) {
+            peaks.insert(name(point), search?);
         }
-        longer = Some(next);
+        if let Some(Err(error)) = stored.map(|stored| stored.write(&peaks)) {
+            terminal.warn(&format!("the peaks are not stored: {error}"));
+        }
     }
+
+    let mut found = overrides.clone();
+    found.set.push(format!("{CURVE}={}", inline(&json!(peaks))));
+    let recorded: Vec<_> = plan.scenarios.iter().map(Scenario::recorded).collect();
+    let (scenarios, sources) =
+        scenario::restore_with_sources(&recorded, &found, Terminal::colours_errors())?;
+    let loads = Plan::new(scenarios, Some(plan.seeds.clone()))?;
+    *overrides = found;
+    Ok((loads, sources))
 }
 
 /// Says that a search begins.
-pub(super) fn announce(curves: usize, terminal: &Terminal) {
+fn announce(curves: usize, terminal: &Terminal) {
     terminal.note(&format!("searching for {curves} peak load{}", plural(curves as u64)));
 }
 
@@ -97,11 +102,10 @@ pub(super) fn of_sides(
         return Ok(scenarios);
     }
 
-    announce(scenarios.iter().map(|side| open(&side.points).len()).sum(), terminal);
     let side = |(scenario, overrides): (Scenario, &mut Overrides)| {
         let seeds = seeds_of(&scenario);
         let (mut plan, _) =
-            with_loads(&Plan::new(vec![scenario], Some(seeds))?, overrides, terminal)?;
+            with_loads(&Plan::new(vec![scenario], Some(seeds))?, overrides, None, terminal)?;
         Ok(Scenario { points: plan.points, ..plan.scenarios.remove(0) })
     };
     let jobs = super::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));

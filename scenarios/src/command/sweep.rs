@@ -151,8 +151,7 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
     let seeds = args.seeds.clone().or(quick);
     let mut plan = Plan::new(scenarios, seeds)?;
     if has_open_curves(&plan, args)? {
-        curve::announce(plan.points.len(), terminal);
-        (plan, _) = curve::with_loads(&plan, &mut overrides, terminal)?;
+        (plan, _) = curve::with_loads(&plan, &mut overrides, Some(&args.out), terminal)?;
     }
     // The usual share includes the first seed, and so every run of a curve.
     let is_unverified = plan.points[0].derived.curve.is_some() && Ok(args.verify) == "1%".parse();

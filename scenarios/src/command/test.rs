@@ -275,8 +275,8 @@ fn plan_all(
             Overrides { profile: plan.scenarios[0].profile.clone(), ..overrides.clone() };
         let mut details = Details { overrides, sources: None, no_curve: None };
         if curve::is_wanted(&plan.points, terminal) {
-            curve::announce(plan.points.len(), terminal);
-            match pool(jobs)?.install(|| curve::with_loads(&plan, &mut details.overrides, terminal))
+            match pool(jobs)?
+                .install(|| curve::with_loads(&plan, &mut details.overrides, None, terminal))
             {
                 Ok((loads, sources)) => (plan, details.sources) = (loads, Some(sources)),
                 Err(Error::Usage { message, .. }) => {

@@ -42,8 +42,9 @@ pub(crate) fn trace_command(
     words.extend(kept.map(|set| format!("--set {}", quoted(set))));
     // Without a peak, a curve is the one load that follows, with the settings of all its loads.
     if is_of_curve && !point.is_listed() {
-        let stretch = Search::of(document.get(CURVE)).stretch;
-        words.push(format!("--set '{CURVE}={{ stretch = {stretch} }}'"));
+        let Search { lasts, stretch, .. } = Search::of(document.get(CURVE));
+        let length = inline(&serde_json::json!(Search { lasts, stretch, ..Search::default() }));
+        words.push(format!("--set {}", quoted(&format!("{CURVE}={length}"))));
     }
     // Alone, the point would have times of its own.
     if let Some(timing) = document.get(Timing::KEY) {

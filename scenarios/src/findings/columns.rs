@@ -78,6 +78,17 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         columns
             .insert(0, Column::occasional("block interval", Described::BLOCK_INTERVAL.metric.name));
     }
+    let is_benchmark = || {
+        let load = serde_json::json!(point.simulation.load());
+        !load["warm_up"].is_null() || !load["payload"].is_null()
+    };
+    if point.entry.problem == "log" && point.simulation.signing().is_some() && is_benchmark() {
+        columns.push(Column::occasional("finality", Described::FINALITY.metric.name));
+        if columns.iter().all(|it| it.metric != Described::BLOCK_INTERVAL.metric.name) {
+            columns
+                .push(Column::occasional("block interval", Described::BLOCK_INTERVAL.metric.name));
+        }
+    }
     // Stale reads can occur wherever the settings do not exclude them.
     let promise = point.simulation.contract().promise;
     if !promise.includes(REGULARITY) && !promise.includes(LINEARIZABILITY) {

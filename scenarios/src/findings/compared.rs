@@ -39,6 +39,8 @@ pub(crate) struct Compared<'a> {
     pub(crate) ranking: Ranking,
     /// Where one safe side is significantly better than another.
     pub(crate) wins: Vec<Win>,
+    /// Those that were significant too, but came from a default.
+    pub(crate) withdrawn: Vec<super::equal_defaults::Withdrawn>,
     /// What must be said of each side wherever it is ranked.
     pub(crate) standings: Vec<Standing>,
     pub(crate) caveats: Vec<Caveat>,
@@ -190,10 +192,7 @@ fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
     let alike = side.points.iter().filter(|it| rest(&it.0).eq(rest(&side.points[point].0)));
     is_fault_free
         && alike.flat_map(|it| it.1.values()).any(|run| run.verdict != "stalled")
-        && first_point(side).is_some_and(|first| {
-            is_carried(&first, sample(side, point, Metrics::CARRIED).into_iter(), requests)
-                == Some(false)
-        })
+        && is_carried(sample(side, point, Metrics::CARRIED).into_iter(), requests) == Some(false)
 }
 
 impl<'a> Compared<'a> {
@@ -250,6 +249,7 @@ impl<'a> Compared<'a> {
             named: named.iter().map(|it| it.metric.clone()).collect(),
             ranking,
             wins,
+            withdrawn: Vec::new(),
             standings,
             caveats: Vec::new(),
             curves: Vec::new(),

@@ -43,6 +43,8 @@ pub(crate) mod harm;
 #[cfg(feature = "command-line")]
 pub(crate) mod outage;
 #[cfg(feature = "command-line")]
+mod fault_free;
+#[cfg(feature = "command-line")]
 pub(crate) mod typical;
 #[cfg(feature = "command-line")]
 pub(crate) mod untested;
@@ -72,3 +74,5 @@ pub(crate) mod ignored;
 pub(crate) mod defaults;
 #[cfg(feature = "command-line")]
 pub(crate) mod sensitivity;
+#[cfg(feature = "command-line")]
+pub(crate) mod equal_defaults;

@@ -9,9 +9,8 @@ use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
 
 use super::columns::{Cell, FIRST_FAILOVER, NEVER_RECOVERS, NO_OUTAGE, UNFINISHED, is_all_zero};
-use super::saturation::MEAN_LATENCY;
+use super::fault_free;
 use crate::base::registry::services;
-use crate::load::pace::{slowest, usual_round_trip};
 use crate::load::point::Point;
 
 /// An outage is that of some clients alone if it is so many times as long as that of all.
@@ -20,9 +19,8 @@ const LONGER: f64 = 1.5;
 /// Shares of failed reads and writes that differ by more than this are named separately.
 const UNEQUAL: f64 = 0.3;
 
-/// A single outage cannot raise the mean latency to a third of its own length, unless it takes most of the load's time. So
-/// a mean below this share of that time is near the longest wait only if many requests are slow.
-const SHORT_MEAN: f64 = 0.01;
+/// A wait of so many times the longest one without faults is an outage, however seldom clients ask.
+const NEVER_ORDINARY: f64 = 9.0;
 
 /// What the longest waits of the runs of one configuration mean.
 #[derive(Clone, Debug)]
@@ -93,41 +91,31 @@ impl Waits {
     ) -> Self {
         let median = |metric: &str| CensoredSample::new(sample(metric)).median();
         let value = |metric: &str| median(metric).map_or(0.0, |it| it.value);
-        // The latencies of whole runs are usual ones only if no request was late.
         let is_in_time = is_all_zero(&sample(Metrics::OUTAGE));
-        let mut usual = value(USUAL_LATENCY);
-        if usual == 0.0 && is_in_time {
-            usual = value(Metrics::LATENCY);
+        let has_failover = !sample(FIRST_FAILOVER).is_empty();
+        let fault_free = match point {
+            Some(point) if fault_free::has_faults(point) => fault_free::waits(point),
+            Some(_) if is_in_time && !has_failover => {
+                Some([value(USUAL_LATENCY), value(UNAVAILABLE)])
+            }
+            _ => None,
+        };
+
+        // Another seed may wait longer than the one without faults.
+        let [usual, longest] = fault_free.unwrap_or([value(USUAL_LATENCY), 0.0]);
+        let mut ordinary = (outage::ORDINARY * usual).max(2.0 * longest);
+        if let Some(pause) = point.filter(|_| !is_in_time && !has_failover).and_then(longest_pause)
+        {
+            let most = fault_free.map_or(f64::INFINITY, |_| NEVER_ORDINARY * usual.max(longest));
+            ordinary = ordinary.max(most.min(usual + pause));
         }
-        usual = usual.max(point.map_or(0.0, |point| write_latency(point, is_in_time)));
+
         let mut outages = Vec::new();
         for metric in metrics {
-            match of_place(metric).map(|place| (place.what, place.region)) {
-                Some((Place::Latency, _)) if is_in_time => usual = usual.max(value(metric)),
-                Some((Place::Outage, region)) => {
-                    outages.extend(median(metric).map(|it| (region, it)));
-                }
-                _ => {}
+            if let Some(place) = of_place(metric).filter(|place| place.what == Place::Outage) {
+                outages.extend(median(metric).map(|it| (place.region, it)));
             }
         }
-        let has_failover = !sample(FIRST_FAILOVER).is_empty();
-        if let Some(point) = point.filter(|_| is_in_time && !has_failover) {
-            let load = point.simulation.workload();
-            let span =
-                load.until.map_or(0.0, |until| until.saturating_sub(load.start).as_millis_f64());
-            if value(MEAN_LATENCY) < SHORT_MEAN * span {
-                usual = usual.max(value(MEAN_LATENCY));
-            }
-        }
-        let pause = match point.filter(|_| !has_failover) {
-            // The tail of the network's delays, to the service and within it.
-            Some(point) if is_in_time => {
-                Some(4.0 * slowest(&point.simulation.setup().network.latency).as_millis_f64())
-            }
-            point => point.and_then(longest_pause),
-        };
-        let ordinary = (outage::ORDINARY * usual).max(usual + pause.unwrap_or(0.0));
-
         let whole = median(UNAVAILABLE).unwrap_or(Observation { value: 0.0, censored: false });
         let is_apart = |own: &Observation| {
             !whole.censored
@@ -202,18 +190,6 @@ impl Waits {
             None => cell,
         }
     }
-}
-
-/// A round trip, the sync that is under way, and one more. Where most requests are local reads, the median latency says
-/// nothing of a write.
-fn write_latency(point: &Point, crosses_regions: bool) -> f64 {
-    let (setup, median) = (point.simulation.setup(), u64::MAX / 2);
-    let trip = if crosses_regions {
-        usual_round_trip(&setup.network)
-    } else {
-        setup.network.latency.sample(median) * 2
-    };
-    trip.as_millis_f64() + 2.0 * setup.disk.sync.sample(median).as_millis_f64()
 }
 
 /// The longest pause between two requests. After a request that was lost or sent to a dead node, only the next one can

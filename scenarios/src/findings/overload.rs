@@ -25,7 +25,9 @@ pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bo
     if point.has_steps() {
         return None;
     }
-    aggregate.samples.get(Metrics::CARRIED).filter(|sample| !sample.is_empty())?;
+    let has_load = aggregate.requests.answered + aggregate.requests.unanswered > 0;
+    let is_asked = point.entry.about.is_service && point.has_open_loop() && has_load;
+    aggregate.samples.get(Metrics::CARRIED).filter(|sample| is_asked || !sample.is_empty())?;
     let setup = point.simulation.setup();
     let loses = |kind| matches!(kind, FaultKind::Loss | FaultKind::BurstLoss);
     // Lost messages also make a leader back off, so there only an axis over the rate asks this.

@@ -13,7 +13,7 @@ use crate::load::defaults::schemas;
 use crate::load::label::Labels;
 use crate::load::pace::{timeouts, usual_round_trip};
 use crate::load::point::Point;
-use crate::runs::peak::highest_rate;
+use crate::runs::peak::{has_fixed_length, highest_rate};
 use crate::runs::plan::Section;
 
 /// The latency of a curve. With clients in several regions, a median jumps from one of them to another.
@@ -21,9 +21,9 @@ pub(super) const MEAN_LATENCY: &str = "decide_mean_ms";
 
 const SATURATED: f64 = 0.9;
 
-/// Where throughput is known to be at its limit, the busiest resource is named from this utilisation on: a leader that
-/// waits for votes between its blocks saturates nothing.
-const BUSY: f64 = 0.5;
+/// Where throughput is known to be at its limit, `batch` is named if this share of the proposals is full. The others are
+/// those with which a chain of blocks begins and ends.
+const MOSTLY_FULL: f64 = 0.5;
 
 /// The leader is named if it is busier than any other node by this much.
 const LEAD: f64 = 0.1;
@@ -56,6 +56,11 @@ pub(crate) struct Curve {
     pub(crate) is_lower_bound: bool,
     pub(crate) low_load_latency_ms: Option<f64>,
     pub(crate) limit: Option<Limit>,
+    /// The resource with the highest utilisation at the peak, saturated or not.
+    pub(crate) busiest: Option<Limit>,
+    /// Whether the length that the scenario gives its load has ended the search.
+    #[serde(skip)]
+    pub(crate) is_too_short: bool,
     /// The timeout with another value of which the peak is clearly higher.
     pub(crate) limiting_timeout: Option<LimitingTimeout>,
 }
@@ -100,9 +105,9 @@ fn median(aggregate: &Aggregate, metric: &str) -> Option<f64> {
     (!median.censored).then_some(median.value)
 }
 
-/// The first resource with this utilisation. Batches grow with the load, so a CPU may be busy without being the limit
-/// and is named after the network.
-fn busiest(aggregate: &Aggregate, least: f64) -> Option<Limit> {
+/// The network, the clients and the processors. Batches grow with the load, so a CPU may be busy without being the limit,
+/// and comes last.
+fn resources(aggregate: &Aggregate) -> [Limit; 3] {
     let of = |resource, described: Described| Limit {
         resource,
         utilisation: median(aggregate, described.metric.name).unwrap_or(0.0),
@@ -114,7 +119,7 @@ fn busiest(aggregate: &Aggregate, least: f64) -> Option<Limit> {
             Limit { utilisation: leader.utilisation.max(replica.utilisation), ..replica }
         }
     };
-    let all = [
+    [
         either(
             of(Resource::LeaderNetwork, steady::LEADER_NETWORK),
             of(Resource::ReplicaNetwork, steady::REPLICA_NETWORK),
@@ -124,20 +129,20 @@ fn busiest(aggregate: &Aggregate, least: f64) -> Option<Limit> {
             of(Resource::LeaderCpu, steady::LEADER_CPU),
             of(Resource::ReplicaCpu, steady::REPLICA_CPU),
         ),
-    ];
-    let saturated = all.into_iter().find(|it| it.utilisation >= SATURATED);
-    let highest =
-        all.into_iter().max_by(|one, other| one.utilisation.total_cmp(&other.utilisation));
-    [saturated, Some(of(Resource::Batch, steady::FULL_BATCHES)), highest]
-        .into_iter()
-        .flatten()
-        .find(|it| it.utilisation >= least)
+    ]
+}
+
+/// The first resource that is saturated, or else `batch` if so many proposals are full.
+fn saturated(aggregate: &Aggregate, least_full: f64) -> Option<Limit> {
+    let full = median(aggregate, steady::FULL_BATCHES.metric.name).filter(|it| *it >= least_full);
+    let resource = resources(aggregate).into_iter().find(|it| it.utilisation >= SATURATED);
+    resource.or(full.map(|utilisation| Limit { resource: Resource::Batch, utilisation }))
 }
 
 /// What limits a point that is overloaded, or has a closed loop.
 pub(crate) fn limit(point: &Point, aggregate: &Aggregate) -> Option<Limit> {
     if is_overloaded(point, aggregate) {
-        return busiest(aggregate, BUSY);
+        return saturated(aggregate, MOSTLY_FULL);
     }
     if point.simulation.workload().rate.is_some() {
         return None;
@@ -150,7 +155,7 @@ pub(crate) fn limit(point: &Point, aggregate: &Aggregate) -> Option<Limit> {
     let has_queues = median(aggregate, Metrics::LATENCY)? > 3.0 * (trip + sync);
     let disk = median(aggregate, steady::DISK.metric.name)
         .filter(|it| *it >= SATURATED && sync > 2.0 * trip);
-    busiest(aggregate, SATURATED)
+    saturated(aggregate, SATURATED)
         .filter(|_| has_queues)
         .or(disk.map(|utilisation| Limit { resource: Resource::Disk, utilisation }))
 }
@@ -168,19 +173,33 @@ pub(crate) fn curves(plan: Section<'_>, aggregates: &[Aggregate]) -> Vec<Curve> 
             (&plan.points[range.end - 1], &aggregates[range.start], &aggregates[range.end - 1]);
         let is_valid =
             aggregates[range.clone()].iter().all(|it| it.count(Verdict::Unsafe) + it.cut == 0);
-        let is_lower_bound = point.param(RATE) == Some(format!("{}/s", highest_rate(point)).into());
-        // Random arrivals and answers in large blocks can tilt the slope above the offered rate.
+        let search = Search::of(point.document().get(CURVE));
+
+        // Just below its capacity, a chain has blocks that are not quite full.
+        let full = search.full_batches.map(|percent| f64::from(percent) / 100.0);
+        let of_batch = full.filter(|it| *it >= MOSTLY_FULL);
+        let limit = saturated(peak, MOSTLY_FULL)
+            .or(of_batch.map(|utilisation| Limit { resource: Resource::Batch, utilisation }));
+        let is_highest = point.param(RATE) == Some(format!("{}/s", highest_rate(point)).into());
+        let is_lower_bound =
+            search.is_unsettled && limit.is_none() || search.stretch.is_some() && is_highest;
+        // The runs of earlier releases can have a slope above the offered rate.
         let offered =
             point.param(RATE).and_then(|it| it.as_str()?.strip_suffix("/s")?.parse().ok());
         let carried =
             median(peak, steady::THROUGHPUT.metric.name).map(|it| it.min(offered.unwrap_or(it)));
-        let raised_by = Search::of(point.document().get(CURVE)).raised_by.filter(|_| is_valid);
+        let raised_by = search.raised_by.filter(|_| is_valid);
         curves.push(Curve {
             label: labels.get(range.start),
             peak_per_s: carried.filter(|_| is_valid),
             is_lower_bound,
             low_load_latency_ms: median(low, MEAN_LATENCY).filter(|_| is_valid),
-            limit: busiest(peak, BUSY).filter(|_| is_valid && !is_lower_bound),
+            limit: limit.filter(|_| is_valid && !is_lower_bound),
+            busiest: resources(peak)
+                .into_iter()
+                .max_by(|one, other| one.utilisation.total_cmp(&other.utilisation))
+                .filter(|_| is_valid),
+            is_too_short: is_lower_bound && search.is_unsettled && has_fixed_length(point),
             limiting_timeout: raised_by.map(|change| LimitingTimeout::of(point, change)),
         });
     }

@@ -170,7 +170,7 @@ impl Sensitivity {
     }
 }
 
-fn score(metric: &str, figures: &[f64]) -> f64 {
+pub(super) fn score(metric: &str, figures: &[f64]) -> f64 {
     match figures {
         [first, second] if meaning(metric).better == Better::More => first - second,
         [first, second] => second - first,
@@ -440,7 +440,11 @@ impl Experiment<'_> {
 }
 
 /// The value of a metric in one run, as a sweep would take it.
-fn value(point: &Point, outcome: &Outcome, metric: &'static str) -> Result<f64, &'static str> {
+pub(super) fn value(
+    point: &Point,
+    outcome: &Outcome,
+    metric: &'static str,
+) -> Result<f64, &'static str> {
     if !matches!(outcome.verdict, Verdict::Pass | Verdict::Inconclusive) {
         return Err("a run failed");
     }

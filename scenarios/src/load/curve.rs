@@ -5,6 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 use sim_core::settings::{Settings, Value};
+use sim_core::setup::CostSpec;
+use sim_core::time::Duration;
 
 pub(crate) const CURVE: &str = "curve";
 
@@ -18,6 +20,16 @@ pub(crate) const REASON: &str = "for a curve";
 /// of clients are evenly spaced, so fewer are enough.
 pub(crate) const fn operations(client_batch: u32) -> u64 {
     if client_batch > 1 { 500 } else { 5_000 }
+}
+
+/// The least time that an operation with so many bytes of payload takes of a stable leader's CPU or uplink.
+pub(crate) fn time_of_operation(cost: &CostSpec, payload: u64, nodes: u32) -> Duration {
+    /// The least size of a request in a batch of the built-in protocols.
+    const REQUEST_BYTES: u64 = 16;
+    let bytes = (payload + REQUEST_BYTES) * u64::from(nodes - 1);
+    let sending =
+        cost.bytes_per_second.map_or(0, |rate| bytes.saturating_mul(1_000_000_000) / rate.max(1));
+    Duration::from_nanos(sending).max(cost.receive).max(Duration::from_micros(1))
 }
 
 /// The lowest rate that a scenario can have.
@@ -37,7 +49,7 @@ pub(crate) fn is_asked(root: &Settings) -> bool {
 }
 
 /// What the search knows of one curve.
-#[derive(Clone, Copy, Serialize, Deserialize)]
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Search {
     /// The highest rate, once it is found.
@@ -46,8 +58,18 @@ pub(crate) struct Search {
     /// The same in thousandths, in place of a `peak` below [`WHOLE_RATES`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) milli_peak: Option<u32>,
-    /// By what factor its load lasts longer than its settings suggest.
-    pub(crate) stretch: u16,
+    /// The length of the load in which that rate has reached a steady state.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) lasts: Option<Duration>,
+    /// What version 0.1.8 has in its place: the length in units of 20 round trips.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) stretch: Option<u16>,
+    /// Whether the next higher rate was not seen to fail: its trial could not be made long enough to tell.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_unsettled: bool,
+    /// The percentage of the proposals that were full at the lowest rate that is too high.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) full_batches: Option<u8>,
     /// The change of a timeout with which a clearly higher rate was carried.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) raised_by: Option<TimeoutChange>,
@@ -68,12 +90,7 @@ pub(crate) enum TimeoutChange {
 impl Search {
     /// That of an entry of the table. In the document of a point, the entry has replaced the table.
     pub(crate) fn of(entry: Option<&Settings>) -> Self {
-        entry.and_then(|it| it.read().ok()).unwrap_or(Self {
-            peak: None,
-            milli_peak: None,
-            stretch: 1,
-            raised_by: None,
-        })
+        entry.and_then(|it| it.read().ok()).unwrap_or_default()
     }
 
     /// The same with this peak.

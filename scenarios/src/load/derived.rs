@@ -73,6 +73,8 @@ pub(crate) struct Derived {
     pub(crate) shares_preset: bool,
     /// The name of the curve that it is a point of.
     pub(crate) curve: Option<String>,
+    /// The median latency and the longest wait of a run without its faults, in milliseconds, once they were asked for.
+    pub(crate) fault_free: std::sync::OnceLock<Option<[f64; 2]>>,
     /// What it lacks of its built-in scenario. The first point also has what all of them lack.
     pub(crate) dropped: Vec<crate::load::dropped::Dropped>,
     /// Its stored settings that have another default today: the name of each, its value and today's.
@@ -204,7 +206,9 @@ impl Derivation<'_> {
         let sizes = || SIZES.into_iter().filter(|nodes| *nodes >= least);
         let is_taken = |nodes: &u32| {
             let errors = self.trial(*nodes).and_then(|it| shielded(|| it.config_errors()).ok());
-            errors.is_some_and(|errors| errors.iter().all(|error| error.runnable))
+            errors.is_some_and(|all| {
+                all.iter().all(|error| error.runnable && error.path != "protocol.nodes")
+            })
         };
         sizes().find(is_taken).or_else(|| sizes().next()).unwrap_or(least)
     }

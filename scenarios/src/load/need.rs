@@ -36,7 +36,7 @@ pub(crate) const PACE_NEEDS: [(&str, &str); 4] = [
     ("think", "no rate"),
     (
         "asks",
-        "clients_at=network and protocol!=abd,hotstuff,jolteon,mysticeti,pbft,pbft-kv,primary-backup,quorum-store,simplex,tendermint",
+        "clients_at=network and protocol!=abd,hotstuff,jolteon,minimmit,mysticeti,pbft,pbft-kv,primary-backup,quorum-store,simplex,tendermint",
     ),
     (
         "followers",

@@ -164,6 +164,17 @@ fn resolved_of(document: &Document) -> Json {
 }
 
 impl Point {
+    /// Whether requests come at a rate for as long as its load lasts.
+    pub(crate) fn has_open_loop(&self) -> bool {
+        let workload = self.simulation.workload();
+        workload.rate.is_some() && workload.requests.is_none() && workload.operations.is_empty()
+    }
+
+    /// Whether its requests have a size.
+    pub(crate) fn has_payload(&self) -> bool {
+        self.document().at("workload.payload").is_some()
+    }
+
     /// The requests that one operation of a client stands for.
     pub(crate) fn client_batch(&self) -> u32 {
         let load = serde_json::to_value(self.simulation.load()).unwrap_or_default();

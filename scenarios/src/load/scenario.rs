@@ -297,6 +297,16 @@ pub(crate) fn share_timing<E>(
     let are_several = paced.iter().any(|(name, _)| *name != paced[0].0);
     let leader_views = paced.iter().map(|(_, views)| *views).max().filter(|_| are_several);
 
+    let points = || scenarios.iter().flat_map(|scenario| &scenario.points);
+    let has_benchmark_of =
+        |problem: &str| points().any(|it| it.entry.problem == problem && it.has_payload());
+    let only_writes =
+        has_benchmark_of("log") && ["kv", "register"].into_iter().any(has_benchmark_of);
+    let are_unlike = points().zip(points().skip(1)).any(|(one, next)| {
+        let times = |point: &Point| point.derived.timing.map(Timing::of_faults);
+        one.entry.name != next.entry.name && times(one) != times(next)
+    });
+
     // A longer timeout moves the faults, and these move the end of the load.
     for _ in 0..2 {
         let points = scenarios.iter().flat_map(|scenario| &scenario.points);
@@ -304,11 +314,23 @@ pub(crate) fn share_timing<E>(
             break;
         };
         shared.leader_views = shared.leader_views.or(leader_views);
+        shared.only_writes |= only_writes;
         for (place, scenario) in scenarios.iter_mut().enumerate() {
             if scenario.points.iter().any(|it| it.derived.timing.is_some_and(|own| own != shared)) {
                 let timing = format!("{}={}", Timing::KEY, point::inline(&json!(shared)));
                 *scenario = again(place, scenario, timing)?;
             }
+        }
+    }
+
+    // Means and shares of a run with faults depend on its length.
+    for point in scenarios.iter_mut().flat_map(|scenario| &mut scenario.points) {
+        if are_unlike && !point.simulation.setup().faults.is_empty() {
+            point.derived.assumed.push(crate::base::assumed::Assumed {
+                path: Timing::KEY.to_owned(),
+                words: "all sides run as long as the slowest needs".to_owned(),
+                reason: "for a comparison",
+            });
         }
     }
     Ok(())

@@ -8,7 +8,13 @@ use crate::base::typed;
 use crate::load::grid::Axis;
 use crate::load::variant::SET;
 
-const UPLINK: &str = "cost.bytes_per_second";
+/// The path and the short name of each bandwidth.
+const BANDWIDTHS: [(&str, &str); 4] = [
+    ("cost.bytes_per_second", "uplink"),
+    ("workload.downlink", "downlink"),
+    ("workload.client_uplink", "client_uplink"),
+    ("workload.client_downlink", "client_downlink"),
+];
 const PAYLOAD: &str = "workload.payload";
 
 /// A note for each such value of a scenario, on its axes, and in its `[[protocol]]` tables.
@@ -16,7 +22,7 @@ pub(crate) fn notes(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec<St
     // Each value with its path and the place of its key.
     let mut values: Vec<(&str, Origin, &Settings)> = Vec::new();
     let protocols = root.get("protocol").map_or(&[][..], items);
-    for (path, short) in [(UPLINK, "uplink"), (PAYLOAD, "payload")] {
+    for (path, short) in BANDWIDTHS.into_iter().chain([(PAYLOAD, "payload")]) {
         let common = path.split_once('.').and_then(|(section, key)| root.get(section)?.field(key));
         let own = protocols.iter().filter_map(|table| table.get(SET));
         let own = own.filter_map(|set| set.field(short).or(set.field(path)));
@@ -36,9 +42,9 @@ pub(crate) fn notes(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec<St
         let note = match &value.value {
             Value::Integer(count) if path != PAYLOAD => {
                 // The path has the unit in its name.
-                let name =
-                    written_key(key, sources).filter(|name| ["uplink", "bandwidth"].contains(name));
-                let advice = if path == UPLINK {
+                let name = written_key(key, sources)
+                    .filter(|name| name.ends_with("link") || *name == "bandwidth");
+                let advice = if path != "fault" {
                     format!("; for megabits, write {count}Mbit")
                 } else {
                     String::new()

@@ -13,6 +13,7 @@ use super::chart_title::{self, OUTCOMES};
 use super::outcome::{self, SHARE};
 use super::screen::{setup, table};
 use super::{effect, limit_chart};
+use crate::base::assumed::SHARED;
 use crate::base::numbers::{amount, observed};
 use crate::base::registry::meaning;
 use crate::findings::columns::{self, Cell, NO_OUTAGE, RIGHT};
@@ -404,6 +405,26 @@ fn follow_limits(summary: &mut Summary, limits: &[Limited], places: &[usize], po
     };
 }
 
+/// What the reader of a comparison's chart must know, since it travels without the screen.
+fn conditions(compared: &Compared<'_>, plan: Option<&Plan>) -> Vec<String> {
+    let points = plan.into_iter().flat_map(|plan| &plan.points);
+    let assumed = points.flat_map(|point| &point.derived.assumed);
+    let shared = assumed.filter(|it| it.reason == SHARED).map(|it| it.words.clone());
+    let unranked = compared.withdrawn.iter().map(|it| {
+        let figure = effect::noun(&compared.ranking.columns[it.win.column].column);
+        let leader = &compared.names[it.win.better];
+        format!("the lead of {leader} in {figure} comes from a default")
+    });
+
+    let mut all = Vec::from_iter(effect::unequal_totals(compared));
+    for words in shared.chain(unranked) {
+        if !words.is_empty() && !all.contains(&words) {
+            all.push(words);
+        }
+    }
+    all
+}
+
 /// The chart of a comparison: of the `named` metrics, or of all columns if there are none.
 pub(crate) fn of_comparison(
     compared: &Compared<'_>,
@@ -462,8 +483,8 @@ pub(crate) fn of_comparison(
     };
     summary.is_about_measures = true;
     fill(&mut summary, all, (&setup, plan.map_or(&[], |plan| &plan.points)));
-    if let Some(unranked) = effect::unequal_totals(compared) {
-        summary.subtitle += &format!(" · {unranked}");
+    for condition in conditions(compared, plan) {
+        summary.subtitle += &format!(" · {condition}");
     }
     if sides.iter().any(super::compare::unequal::runs_programs) {
         summary.subtitle += &format!(" · {}", super::caveat::INSTANT_COMPUTING);

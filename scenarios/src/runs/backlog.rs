@@ -1,6 +1,6 @@
-//! Whether the backlog of requests grows, by the latencies of each part of the load.
+//! Whether a backlog under faults is an overload or an outage, by the latencies of each part of the load.
 
-use records::aggregate::{Aggregate, Requests};
+use records::aggregate::Aggregate;
 
 use crate::load::point::Point;
 
@@ -34,15 +34,6 @@ pub(crate) fn keeps_growing(point: &Point, aggregate: &Aggregate) -> bool {
     let Some((parts, step)) = parts_of_load(point, aggregate) else { return false };
     parts.windows(2).all(|pair| pair[1].latency() >= pair[0].latency() + step)
         && parts[PARTS / 2..].iter().any(|part| part.answers > 0)
-}
-
-/// Whether the last requests wait no longer than those long before, and none is shed. Then no backlog grows, whatever a
-/// count of answers suggests: a batch that ends just behind the load takes several per cent of a short one with it.
-pub(crate) fn is_steady(point: &Point, aggregate: &Aggregate) -> bool {
-    let Requests { answered, unanswered, refused, .. } = aggregate.requests;
-    let Some((parts, step)) = parts_of_load(point, aggregate) else { return false };
-    !are_many(unanswered + refused, answered)
-        && parts[PARTS - 1].latency() < parts[0].latency() + step * (PARTS - 1) as f64
 }
 
 /// Whether so many requests that were shed would make a backlog grow, if they had stayed.

@@ -11,28 +11,21 @@ use records::aggregate::{Aggregate, Capacity, Requests};
 use records::guard::guarded;
 use reports::stats::{CensoredSample, Observation};
 use serde_json::{Value as Json, json};
-use sim_core::outcome::{Measure, Metrics, Outcome};
+use sim_core::meaning::steady;
+use sim_core::outcome::{Metrics, Outcome};
 
 use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::seeds::Seeds;
 use crate::load::curve::{RATE, rounded};
 use crate::load::identity::identity;
-use crate::load::pace::usual_round_trip;
 use crate::load::point::{Point, build, settings};
-use crate::runs::backlog;
 use crate::runs::plan::Plan;
 use crate::runs::results::{Folder, bytes};
 
 /// The least share of the requests that is answered in the second half of the load while it is carried. What
 /// is under way at both ends moves it by a few per cent.
-pub(super) const LEAST: f64 = 0.95;
-
-/// A shorter load is not steady in its second half: the first answers alone take a few round trips.
-const ROUND_TRIPS: u64 = 10;
-
-/// The requests of a trial from which on any shortfall counts.
-const MANY: f64 = 200.0;
+const LEAST: f64 = 0.95;
 
 /// The search ends when the lowest rate that is too high is so many times the highest that is carried.
 const CLOSE: f64 = 1.1;
@@ -48,42 +41,41 @@ pub(crate) fn is_loaded(point: &Point) -> bool {
 
 /// Whether a service carries the load of a point; `None` where that cannot be told.
 pub(crate) fn carries(point: &Point, aggregate: &Aggregate) -> Option<bool> {
-    let sample = aggregate.samples.get(Metrics::CARRIED).filter(|sample| !sample.is_empty())?;
-    let Requests { answered, unanswered, .. } = aggregate.requests;
-    let requests = (answered + unanswered) as f64 / aggregate.runs as f64;
-
-    // Where answers fall a little short, the latencies show whether that is a backlog. A large one can be answered at
-    // once after the load, so that they do not grow.
-    let is_close =
-        CensoredSample::new(sample.iter().copied()).median().is_some_and(|it| it.value >= 0.5);
-    match is_carried(point, sample.iter().copied(), requests) {
-        by_count if by_count == Some(true) || !is_long(point) => by_count,
-        _ if is_close && backlog::is_steady(point, aggregate) => Some(true),
-        _ if backlog::keeps_growing(point, aggregate) => Some(false),
-        by_count => by_count,
+    let sample = aggregate.samples.get(Metrics::CARRIED).map_or(&[][..], Vec::as_slice);
+    if 2 * sample.len() as u64 <= aggregate.runs {
+        // Most runs have not settled. Behind a saturated resource, even the first requests can wait that long.
+        return (point.has_open_loop() && is_saturated(aggregate)).then_some(false);
     }
+    let Requests { answered, unanswered, .. } = aggregate.requests;
+    is_carried(sample.iter().copied(), (answered + unanswered) as f64 / aggregate.runs as f64)
+}
+
+/// Whether some resource has no time left in the median run.
+fn is_saturated(aggregate: &Aggregate) -> bool {
+    const BUSY: f64 = 0.99;
+    let resources = [
+        steady::LEADER_CPU,
+        steady::LEADER_NETWORK,
+        steady::REPLICA_CPU,
+        steady::REPLICA_NETWORK,
+        steady::CLIENT,
+    ];
+    resources.iter().chain([&steady::FULL_BATCHES]).any(|resource| {
+        let sample = aggregate.samples.get(resource.metric.name).into_iter().flatten();
+        CensoredSample::new(sample.copied()).median().is_some_and(|median| median.value >= BUSY)
+    })
 }
 
 /// Whether the answers of the median run keep up with a load of so many requests; `None` if their count cannot tell.
 ///
 /// The requests under way at the two ends of the second half differ by chance, at most by about the root of the
 /// number of requests. Only a shortfall of twice that is a backlog.
-pub(crate) fn is_carried(
-    point: &Point,
-    sample: impl Iterator<Item = Observation>,
-    requests: f64,
-) -> Option<bool> {
+pub(crate) fn is_carried(sample: impl Iterator<Item = Observation>, requests: f64) -> Option<bool> {
     let (carried, late) = (CensoredSample::new(sample).median()?.value, requests / 2.0);
     if carried >= LEAST {
         return Some(true);
     }
-    (is_long(point) && (1.0 - carried) * late > 2.0 * late.sqrt() + 2.0).then_some(false)
-}
-
-fn is_long(point: &Point) -> bool {
-    let (setup, workload) = (point.simulation.setup(), point.simulation.workload());
-    let lasts = workload.until.unwrap_or(setup.horizon).saturating_sub(workload.start);
-    lasts >= usual_round_trip(&setup.network) * ROUND_TRIPS
+    ((1.0 - carried) * late > 2.0 * late.sqrt() + 2.0).then_some(false)
 }
 
 /// The points that differ in their rate alone, the lowest first.
@@ -205,7 +197,8 @@ fn search(
         let Some(made) = made else { return Ok(None) };
 
         let setup = between.simulation.setup();
-        let mut aggregate = Aggregate::new(setup, between.entry.metrics, [Metrics::CARRIED]);
+        let wanted = steady::ALL.map(|it| it.metric.name).into_iter().chain([Metrics::CARRIED]);
+        let mut aggregate = Aggregate::new(setup, between.entry.metrics, wanted);
         made.iter().for_each(|outcome| aggregate.add(outcome, setup));
         match carries(&between, &aggregate) {
             Some(true) => from = rate,
@@ -231,22 +224,6 @@ pub(super) fn at_rate(point: &Point, rate: f64, changes: &[(&str, Json)]) -> Res
     }
     build(&point.scenario, settings(&document), Vec::new())
         .map_err(|_| Error::Internal(format!("no point with a rate of {rate}/s")))
-}
-
-/// The value of a measure, unless it is missing or only a bound.
-pub(super) const fn value(measure: Measure) -> Option<f64> {
-    if let Measure::Value(value) = measure { Some(value) } else { None }
-}
-
-/// Whether the median of these trials of a point keeps up with its load; `None` if they cannot tell. A trial ends with its
-/// load or earlier, so its latencies cannot settle a doubt. A search for a peak errs low there instead of giving up.
-pub(super) fn is_carried_in(point: &Point, runs: &[Outcome]) -> Option<bool> {
-    let requests: f64 = runs.iter().filter_map(|run| value(run.metrics.ops_count)).sum();
-    let shares = runs.iter().filter_map(|run| value(run.metrics.carried_ratio));
-    let sample = shares.map(|value| Observation { value, censored: false });
-    let requests = requests / runs.len() as f64;
-    let is_ample = requests >= MANY && is_long(point) && sample.clone().next().is_some();
-    is_carried(point, sample, requests).or(is_ample.then_some(false))
 }
 
 /// The file in the folder of a sweep, so that a search is not made twice.

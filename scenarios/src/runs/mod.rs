@@ -19,6 +19,10 @@ pub(crate) mod capacity;
 #[cfg(feature = "command-line")]
 pub(crate) mod peak;
 #[cfg(feature = "command-line")]
+mod settling;
+#[cfg(feature = "command-line")]
+pub(crate) mod stored_peaks;
+#[cfg(feature = "command-line")]
 pub(crate) mod resolved;
 #[cfg(feature = "command-line")]
 pub mod plan_file;

@@ -1,7 +1,8 @@
-//! The search for the peak of a curve: it doubles or halves the rate, and then narrows the interval.
+//! The search for the peak of a curve.
 //!
-//! The search is bounded. Its rates lie between [`LOWEST_RATE`] and [`highest_rate`], its load grows at most
-//! [`LONGEST_STRETCH`] times, and each trial has a limit on its events.
+//! It begins at the bound that the resources give. Each trial runs until it is [steady or diverges](super::settling), and
+//! what an overloaded one has answered suggests the next rate. The search is bounded: its rates lie between
+//! [`LOWEST_RATE`] and one that takes [`MOST_OPERATIONS`], and each trial has a limit on its length and its events.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -9,48 +10,68 @@ use rayon::prelude::*;
 use records::guard::counted;
 use serde_json::{Value as Json, json};
 use sim_core::coverage::CoverageMark;
+use sim_core::fault::When;
 use sim_core::meaning::steady;
 use sim_core::outcome::{Measure, Outcome};
-use sim_core::progress::{Backlog, Probe};
+use sim_core::progress::{Probe, Trend};
 use sim_core::time::{Duration, DurationRange, Time};
 
-use super::capacity::{self, LEAST, at_rate, is_carried_in, value};
+use super::capacity::{self, at_rate};
+use super::settling::{Needs, Settling, Shown};
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::load::curve::{
-    CURVE, LOWEST_RATE, REASON, Search, TimeoutChange, WHOLE_RATES, operations, rounded,
+    LOWEST_RATE, REASON, Search, TimeoutChange, WHOLE_RATES, operations, rounded, time_of_operation,
 };
 use crate::load::label::with_protocol;
-use crate::load::pace::{timeouts, usual_round_trip};
+use crate::load::pace::timeouts;
 use crate::load::point::Point;
 
-/// The search ends when the lowest rate that is too high is so many times the highest that is carried. It is within
-/// the slack of [`LEAST`], so that the last load saturates the service.
+/// The search ends when the lowest rate that is too high is so many times the highest that is carried.
 const CLOSE: f64 = 1.05;
 
-/// A timeout limits a curve if so many times its peak is carried with another value.
+/// So many times a capacity is clearly too much, and shows that soon. A timeout limits a curve if so many times its peak
+/// is carried with another value.
 const CLEARLY_MORE: f64 = 1.25;
 
-/// The most by which a load is made longer than its settings suggest.
-const LONGEST_STRETCH: u16 = 256;
+/// After an overload, the search tries this share of what was answered. A queue at the very capacity never settles.
+const JUST_BELOW: f64 = 0.98;
 
-/// The requests of a trial at the highest rate, and at the first. Some thousands keep chance from looking like a backlog.
-const MOST_REQUESTS: f64 = 4e6;
-const FIRST_SHARE: f64 = 1e-3;
+/// The most by which one rate differs from the one before.
+const LARGEST_STEP: f64 = 8.0;
 
-/// The requests of the run that shows whether a service answers at all.
-const FEW_REQUESTS: f64 = 20.0;
+/// The most operations of a trial, for the sake of memory.
+const MOST_OPERATIONS: f64 = 4e6;
+
+/// A trial may last so many times the shortest one that can show a steady state.
+const LONGEST_STRETCH: f64 = 256.0;
+
+/// The operations of the run that shows the latency of an idle service.
+const FEW_OPERATIONS: f64 = 20.0;
 
 /// The events that a trial may take beside those for its requests.
 const IDLE_EVENTS: u64 = 50_000_000;
 
-/// The rate at which the search for a peak gives up, since a run would take too much memory.
-pub(crate) fn highest_rate(point: &Point) -> f64 {
+fn seconds(time: Duration) -> f64 {
+    time.as_millis_f64() / 1e3
+}
+
+/// The length of the load of a point, in seconds.
+fn length(point: &Point) -> f64 {
     let workload = point.simulation.workload();
-    let lasts =
-        workload.until.unwrap_or(point.simulation.setup().horizon).saturating_sub(workload.start);
-    let requests = MOST_REQUESTS * f64::from(point.client_batch());
-    round((requests * 1e3 / lasts.as_millis_f64()).min(1e9), 2)
+    seconds(
+        workload.until.unwrap_or(point.simulation.setup().horizon).saturating_sub(workload.start),
+    )
+}
+
+/// The rate at which the load of a point has the most operations that a run may have.
+pub(crate) fn highest_rate(point: &Point) -> f64 {
+    round((MOST_OPERATIONS * f64::from(point.client_batch()) / length(point)).min(1e9), 2)
+}
+
+/// Whether the scenario itself says when the load ends.
+pub(crate) fn has_fixed_length(point: &Point) -> bool {
+    point.derived.assumed.iter().all(|it| it.path != "workload.until")
 }
 
 /// A rate to so many digits.
@@ -81,8 +102,8 @@ pub(crate) fn obstacle(point: &Point) -> Option<Error> {
     is_fixed.then(|| refusal(point, "its requests are fixed", "remove `requests` and `operations`"))
 }
 
-/// The highest rate that a point carries, or else how much longer its load must be to tell. `probe` watches the runs,
-/// and `on_trial` is told each rate before it is tried.
+/// The highest rate that a point carries in a steady state. `probe` watches the runs, and `on_trial` is told each rate
+/// before it is tried.
 pub(crate) fn search(
     point: &Point,
     seeds: &Seeds,
@@ -92,78 +113,77 @@ pub(crate) fn search(
     if let Some(error) = obstacle(point) {
         return Err(error);
     }
-    let workload = point.simulation.workload();
-    let seconds =
-        workload.until.unwrap_or_default().saturating_sub(workload.start).as_millis_f64() / 1e3;
+    let batch = point.client_batch();
     let mut trials = Trials {
         point,
         seeds: capacity::seeds(seeds),
         probe,
         on_trial,
-        seconds,
-        batch: point.client_batch().into(),
-        latency: None,
-        answers: false,
+        batch: batch.into(),
+        // Half of a load is warm-up.
+        needs: Needs {
+            first_latency: 0.0,
+            seconds: shortest_load(point),
+            operations: 2 * operations(batch),
+        },
         changes_views: false,
         repeats: false,
     };
+    let latency = trials.idle_latency()?;
+    trials.needs.first_latency = 2.0 * latency;
 
-    let begun = Search::of(point.document().get(CURVE));
-    let can_stretch = begun.stretch < LONGEST_STRETCH
-        && point.derived.assumed.iter().any(|it| it.path == "workload.until");
-    let longer = |factor: f64| {
-        let stretch = (f64::from(begun.stretch.max(1)) * factor).ceil() as u16;
-        Search { stretch: stretch.min(LONGEST_STRETCH), ..begun }
+    // No rate above these is carried: with a stable leader, and if all replicas share the work.
+    let (setup, load) = (point.simulation.setup(), json!(point.simulation.load()));
+    let payload = load["payload"].as_u64().unwrap_or(0) * u64::from(batch);
+    let of_leader = trials.batch / seconds(time_of_operation(&setup.cost, payload, setup.nodes));
+    let bounds = [1, setup.nodes].map(|nodes| CLEARLY_MORE * of_leader * f64::from(nodes));
+
+    // A request takes a few blocks, so a small batch may bound the rate long before.
+    let of_batch = json!(point.simulation.config())["batch"].as_f64().map(|it| 4.0 * it / latency);
+    let highest = round((MOST_OPERATIONS * trials.batch / trials.shortest_trial()).min(1e9), 2);
+    let first = bounds[0].min(of_batch.unwrap_or(f64::INFINITY));
+    let Range { carried, beyond } = trials.narrow(first, bounds, highest)?;
+
+    let Some((peak, shown)) = carried else {
+        let reason = format!("it does not sustain {LOWEST_RATE}/s, the lowest rate");
+        return Err(refusal(
+            point,
+            &reason,
+            "the same command with a faster uplink or a smaller payload",
+        ));
     };
-
-    let highest = highest_rate(point);
-    let first = highest * FIRST_SHARE;
-    let mut rate = if first < 1.0 { round(first, 2) } else { rounded(first, 2) };
-    let (mut carried, mut beyond) = (None, None);
-    loop {
-        let Trial { is_carried, answered } = trials.run(rate)?;
-        match is_carried {
-            Some(true) if rate >= highest => return Ok(begun.with_peak(highest)),
-            Some(true) => (carried, rate) = (Some(rate), round(rate * 2.0, 2).min(highest)),
-            Some(false) if rate > LOWEST_RATE => {
-                (beyond, rate) = (Some(rate), round(rate / 2.0, 2));
-            }
-            Some(false) => {
-                let reason = format!("it does not sustain {LOWEST_RATE}/s, the lowest rate");
-                return Err(refusal(
-                    point,
-                    &reason,
-                    "the same command with a faster uplink or a smaller payload",
-                ));
-            }
-            None if can_stretch => return Ok(longer(8.0)),
-            None => {
-                let next = "the same words without `curve`, to see whether it answers; or a longer warm_up and workload.until";
-                return Err(refusal(point, "it reaches no steady state", next));
-            }
-        }
-
-        if let Some((from, to)) = carried.zip(beyond) {
-            // About half of the load is warm-up.
-            let wanted = operations(point.client_batch()) as f64 / (trials.operations(to) / 2.0);
-            if can_stretch && wanted > 1.5 {
-                return Ok(longer(wanted.min(16.0)));
-            }
-            let peak = trials.narrow((from, to), answered)?;
-            return Ok(Search {
-                raised_by: trials.limiting_timeout(peak),
-                ..begun.with_peak(peak)
-            });
-        }
-    }
+    let full_batches = beyond.and_then(|(_, it)| it.full_batches);
+    // A trial just above the peak is ended early. Any other that cannot tell has met a bound of the search.
+    let is_unsettled = beyond.is_none_or(|(rate, it)| {
+        it.trend == Trend::Unsettled && it.seconds * CLOSE >= trials.longest(rate)
+    });
+    let search = Search {
+        lasts: Some(Duration::from_millis((shown.seconds * 1e3).ceil() as u64)),
+        is_unsettled,
+        full_batches: full_batches.map(|share| (share * 100.0).round() as u8),
+        raised_by: trials.limiting_timeout(peak),
+        ..Search::default()
+    };
+    Ok(search.with_peak(peak))
 }
 
-/// What the runs at one rate showed.
-struct Trial {
-    /// `None` if they cannot tell.
-    is_carried: Option<bool>,
-    /// The rate that the worst of them answered; 0 if it was ended early.
-    answered: f64,
+/// The shortest load of a trial, in seconds. Faults with a time of their own are over in its first half.
+fn shortest_load(point: &Point) -> f64 {
+    let (start, mut shortest) = (point.simulation.workload().start, length(point));
+    for spec in point.simulation.setup().faults.iter().filter(|_| !has_fixed_length(point)) {
+        if let When::At(at) = spec.when {
+            let end = at.max + spec.lasts.map_or(Duration::ZERO, |lasts| lasts.max);
+            shortest = shortest.max(2.0 * seconds(end.saturating_sub(start)));
+        }
+    }
+    shortest
+}
+
+/// The highest rate that was carried and the lowest that was not, with what their trials have shown.
+#[derive(Default)]
+struct Range {
+    carried: Option<(f64, Shown)>,
+    beyond: Option<(f64, Shown)>,
 }
 
 /// The trials of one search, and what they have shown so far.
@@ -172,42 +192,53 @@ struct Trials<'a> {
     seeds: Vec<u64>,
     probe: &'a Probe,
     on_trial: &'a (dyn Fn(f64) + Sync),
-    /// The length of the load.
-    seconds: f64,
     /// The requests of one operation.
     batch: f64,
-    /// The longest latency at the highest rate that was carried, in seconds.
-    latency: Option<f64>,
-    /// Whether the service is known to answer.
-    answers: bool,
+    needs: Needs,
     /// Whether the timeouts of nodes may have expired in some run, and whether clients have repeated many requests.
     changes_views: bool,
     repeats: bool,
 }
 
 impl Trials<'_> {
-    /// The operations of a whole load at this rate.
-    fn operations(&self, rate: f64) -> f64 {
-        rate * self.seconds / self.batch
-    }
+    /// Tries rates until the highest that is carried is known.
+    fn narrow(&mut self, first: f64, bounds: [f64; 2], highest: f64) -> Result<Range, Error> {
+        let (mut range, mut rate) = (Range::default(), round(first.min(highest), 3));
+        let mut is_estimate = false;
+        loop {
+            // Either verdict on a rate just above a carried one gives the same peak, so it is not waited for.
+            let close = range.carried.filter(|(carried, _)| rate <= carried * CLOSE);
+            let patience = close.map_or(f64::INFINITY, |(_, shown)| CLEARLY_MORE * shown.seconds);
+            let shown = self.run_with(rate, Vec::new(), patience)?;
+            let is_carried = shown.trend == Trend::Steady;
+            *if is_carried { &mut range.carried } else { &mut range.beyond } = Some((rate, shown));
 
-    /// The highest rate that is carried, between one that is and one that is not. Rates well below what an overloaded
-    /// run has `answered` need no run.
-    fn narrow(&mut self, (mut from, mut to): (f64, f64), answered: f64) -> Result<f64, Error> {
-        while to / from > CLOSE {
-            let rate = round((from * to).sqrt(), 3);
-            if rate <= from || rate >= to {
-                break;
-            }
-            let is_carried =
-                if rate < answered * LEAST { Some(true) } else { self.run(rate)?.is_carried };
-            match is_carried {
-                Some(true) => from = rate,
-                Some(false) => to = rate,
-                None => break,
+            let from = range.carried.map_or(0.0, |(rate, _)| rate);
+            let to = range.beyond.map_or(f64::INFINITY, |(rate, _)| rate);
+            let estimate = (JUST_BELOW * shown.answered * self.batch)
+                .clamp(rate / LARGEST_STEP, rate / CLOSE * 1.005);
+            // A trial that ends while its blocks still grow has answered too little, so the middle is the lowest guess.
+            let is_useful = !is_carried && estimate > (from * CLOSE).max((from * to).sqrt());
+            let was_estimate = std::mem::replace(&mut is_estimate, is_useful);
+            let next = if range.beyond.is_none() {
+                let bound = bounds.into_iter().find(|bound| *bound > rate * CLOSE);
+                bound.unwrap_or(2.0 * rate).min(LARGEST_STEP * rate).min(highest)
+            } else if is_estimate {
+                estimate
+            } else if was_estimate && is_carried {
+                // A little less than `CLOSE`, so that it is still close when it is rounded.
+                (from * CLOSE / 1.005).min((from * to).sqrt())
+            } else {
+                (from * to).sqrt()
+            };
+
+            // Rates are rounded, so there may be none between the two.
+            let next = round(next, 3);
+            rate = if next < to || range.carried.is_some() { next } else { round(to / 2.0, 3) };
+            if to <= from * CLOSE || rate <= from || rate >= to {
+                return Ok(range);
             }
         }
-        Ok(from)
     }
 
     /// Tries whether other timeouts raise the peak. No utilisation shows that: the service works well up to some load,
@@ -243,86 +274,87 @@ impl Trials<'_> {
             }
             // A value that the protocol refuses, or a run that is too long, shows nothing.
             let settings = settings.iter().map(|(path, value)| (path.as_str(), value.clone()));
-            let trial = self.run_with(round(peak * CLEARLY_MORE, 3), settings.collect());
-            if trial.is_ok_and(|it| it.is_carried == Some(true)) {
-                // Near the peak, whether a short run keeps up is partly chance.
-                let unchanged = self.run(round(peak * CLEARLY_MORE, 3)).ok()?;
-                return (unchanged.is_carried != Some(true)).then_some(change);
+            let trial =
+                self.run_with(round(peak * CLEARLY_MORE, 3), settings.collect(), f64::INFINITY);
+            if trial.is_ok_and(|it| it.trend == Trend::Steady) {
+                // The unchanged service may carry that too, after a collapse at a lower rate.
+                let unchanged =
+                    self.run_with(round(peak * CLEARLY_MORE, 3), Vec::new(), f64::INFINITY).ok()?;
+                return (unchanged.trend != Trend::Steady).then_some(change);
             }
         }
         None
     }
 
-    fn run(&mut self, rate: f64) -> Result<Trial, Error> {
-        self.run_with(rate, Vec::new())
+    /// The length of the shortest load that can show a steady state, in seconds.
+    fn shortest_trial(&self) -> f64 {
+        self.needs.seconds.max(4.0 * self.needs.first_latency)
     }
 
-    fn run_with(&mut self, rate: f64, mut changes: Vec<(&str, Json)>) -> Result<Trial, Error> {
-        (self.on_trial)(rate);
-        changes.push(("limits.events", json!(self.most_events(rate))));
-        if let Some(until) = self.point.simulation.workload().until {
-            // What becomes of a backlog does not matter here.
-            changes.extend([
-                ("horizon", json!(until)),
-                ("gst", json!("never")),
-                ("linger", json!("0s")),
-                // The reads that end a run would wait behind it for so long.
-                ("patience", json!("1ms")),
-            ]);
+    /// The longest load of a trial at this rate, in seconds.
+    fn longest(&self, rate: f64) -> f64 {
+        if has_fixed_length(self.point) {
+            return length(self.point);
         }
+        let of_memory = MOST_OPERATIONS * self.batch / rate;
+        let of_time = seconds(Duration::LONGEST) / 4.0;
+        of_memory.min(LONGEST_STRETCH * self.shortest_trial()).min(of_time)
+    }
+
+    /// What the median run shows at a rate and with these changes, within `patience` seconds.
+    fn run_with(
+        &mut self,
+        rate: f64,
+        mut changes: Vec<(&str, Json)>,
+        patience: f64,
+    ) -> Result<Shown, Error> {
+        (self.on_trial)(rate);
+        let (start, longest) =
+            (self.point.simulation.workload().start, self.longest(rate).min(patience));
+        let until = start + Duration::from_millis((longest * 1e3).ceil() as u64);
+        changes.extend([
+            ("limits.events", json!(self.most_events(rate * longest / self.batch))),
+            ("workload.warm_up", json!("0s")),
+            ("workload.until", json!(until)),
+            // What becomes of a backlog does not matter here.
+            ("horizon", json!(until)),
+            ("gst", json!("never")),
+            ("linger", json!("0s")),
+            // The reads that end a run would wait behind it for so long.
+            ("patience", json!("1ms")),
+        ]);
         let point = at_rate(self.point, rate, &changes)?;
 
-        let runs = self.seeds.par_iter().with_max_len(1);
-        let runs: Vec<_> =
-            runs.map(|seed| self.run_one(&point, *seed, self.growth(rate))).collect();
-        let (mut outcomes, mut has_ended_early) = (Vec::new(), false);
+        let run = |seed: &u64| {
+            let settling = Arc::new(Mutex::new(Settling::new(Time::ZERO + start, self.needs)));
+            let watched = Arc::clone(&settling);
+            let probe = self.probe.ending_if(move |backlog| {
+                watched.lock().unwrap_or_else(PoisonError::into_inner).add(backlog)
+            });
+            let outcome = self.run_one(&point, *seed, &probe)?;
+            let shown = settling.lock().unwrap_or_else(PoisonError::into_inner).finish();
+            Ok((outcome, shown))
+        };
+        let runs: Vec<Result<_, Error>> = self.seeds.par_iter().with_max_len(1).map(run).collect();
+
+        let mut all = Vec::new();
         for run in runs {
-            let (mut outcome, is_overloaded) = run?;
+            let (outcome, shown) = run?;
             self.changes_views |= !outcome.marks.contains(&(CoverageMark::VIEW_CHANGED.name, 0));
-            self.repeats |= match outcome.metrics.retries_count {
-                Measure::Value(count) | Measure::Censored(count) => {
-                    count > (CLEARLY_MORE - 1.0) * self.operations(rate)
-                }
-                Measure::None => false,
-            };
-            if is_overloaded {
-                // It stands for a whole run that fell behind.
-                outcome.metrics.carried_ratio = Measure::Value(0.0);
-                outcome.metrics.ops_count = Measure::Value(self.operations(rate) / 2.0);
-            }
-            has_ended_early |= is_overloaded;
-            outcomes.push(outcome);
+            self.repeats |= at_least(outcome.metrics.retries_count)
+                .is_some_and(|count| count > (CLEARLY_MORE - 1.0) * shown.operations as f64);
+            all.push(shown);
         }
 
-        let shares = || outcomes.iter().filter_map(|run| value(run.metrics.carried_ratio));
-        self.answers |= has_ended_early || shares().any(|share| share > 0.0);
-        if !self.answers {
-            self.require_answers()?;
-        }
-        let is_carried = is_carried_in(&point, &outcomes);
-        if is_carried == Some(true) {
-            let longest = |run: &Outcome| match run.metrics.decide_max_ms {
-                Measure::Value(millis) | Measure::Censored(millis) => millis / 1e3,
-                Measure::None => self.seconds,
-            };
-            self.latency = outcomes.iter().map(longest).reduce(f64::max);
-        }
-        Ok(Trial { is_carried, answered: rate * shares().reduce(f64::min).unwrap_or(0.0) })
+        // The steady ones first, so that the one in the middle is steady if most are.
+        all.sort_by(|one, other| {
+            let order = (other.trend == Trend::Steady).cmp(&(one.trend == Trend::Steady));
+            order.then(one.seconds.total_cmp(&other.seconds))
+        });
+        Ok(all[all.len() / 2])
     }
 
-    /// Makes a run, and says whether it was ended because of its backlog.
-    fn run_one(
-        &self,
-        point: &Point,
-        seed: u64,
-        growth: Option<Growth>,
-    ) -> Result<(Outcome, bool), Error> {
-        let growth = Arc::new(Mutex::new(growth));
-        let watched = Arc::clone(&growth);
-        let probe = self.probe.ending_if(move |backlog| {
-            let mut growth = watched.lock().unwrap_or_else(PoisonError::into_inner);
-            growth.as_mut().is_some_and(|growth| growth.add(backlog))
-        });
+    fn run_one(&self, point: &Point, seed: u64, probe: &Probe) -> Result<Outcome, Error> {
         let run = probe.watch(|| counted(point.simulation.as_ref(), seed));
         let (outcome, events) =
             run.ok_or_else(|| Error::Internal("a trial was cancelled".into()))?;
@@ -336,93 +368,46 @@ impl Trials<'_> {
                 "the same command with a shorter workload.until, or more limits.events",
             ));
         }
-        let growth = growth.lock().unwrap_or_else(PoisonError::into_inner);
-        Ok((outcome, growth.as_ref().is_some_and(|growth| growth.is_certain)))
+        Ok(outcome)
     }
 
     /// The limit on the events of a trial, unless the scenario has its own. In some protocols all nodes tell all others.
-    fn most_events(&self, rate: f64) -> u64 {
+    fn most_events(&self, operations: f64) -> u64 {
         let setup = self.point.simulation.setup();
         if self.point.derived.assumed.iter().all(|it| it.path != "limits.events") {
             return setup.limits.events;
         }
         let nodes = u64::from(setup.nodes);
-        let of_requests =
-            (self.operations(rate) as u64).saturating_mul(20 * nodes + 4 * nodes * nodes);
+        let of_requests = (operations as u64).saturating_mul(20 * nodes + 4 * nodes * nodes);
         of_requests.saturating_add(IDLE_EVENTS).min(setup.limits.events)
     }
 
-    /// Ends the search if a light load gets no answers either, with all the time that the scenario allows for them. A
-    /// service that only starts slowly goes on, and gets a longer load.
-    fn require_answers(&mut self) -> Result<(), Error> {
-        let rate = round(FEW_REQUESTS * self.batch / self.seconds, 2);
-        let changes =
-            [("limits.events", json!(self.most_events(rate))), ("workload.warm_up", json!("0s"))];
+    /// What the slower of a few requests take, in seconds, with all the time that the scenario allows for them.
+    fn idle_latency(&self) -> Result<f64, Error> {
+        let rate = round(FEW_OPERATIONS * self.batch / length(self.point), 2);
+        let limit = self.most_events(FEW_OPERATIONS);
+        let changes = [("limits.events", json!(limit)), ("workload.warm_up", json!("0s"))];
         let point = at_rate(self.point, rate, &changes)?;
-        for seed in &self.seeds {
-            let (outcome, _) = self.run_one(&point, *seed, None)?;
-            self.answers |= value(outcome.metrics.decide_p50_ms).is_some();
+
+        let metrics = self.run_one(&point, self.seeds[0], self.probe)?.metrics;
+        let has_answers = at_least(metrics.ops_ok_count).is_some_and(|count| count > 0.0);
+        match [metrics.decide_p50_ms, metrics.decide_max_ms].map(at_least) {
+            // The slowest may have waited for an election, or have been lost.
+            [Some(median), Some(slowest)] if has_answers => {
+                Ok(slowest.min(4.0 * median).max(1e-3) / 1e3)
+            }
+            _ => {
+                let reason = format!("it answers nothing at {rate}/s");
+                Err(refusal(self.point, &reason, "the same words without `curve`, which show why"))
+            }
         }
-        if self.answers {
-            return Ok(());
-        }
-        let reason = format!(
-            "it answers nothing under load, and fewer than half of the requests at {rate}/s"
-        );
-        Err(refusal(self.point, &reason, "the same words without `curve`, which show why"))
-    }
-
-    /// What tells a backlog at this rate; `None` before the latency of the service is known.
-    fn growth(&self, rate: f64) -> Option<Growth> {
-        /// Near the peak, batches grow and requests wait for several of them.
-        const LATENCIES: f64 = 4.0;
-        const EXCHANGES: f64 = 16.0;
-        let (setup, workload) = (self.point.simulation.setup(), self.point.simulation.workload());
-        let exchange =
-            usual_round_trip(&setup.network).saturating_add(setup.disk.sync.sample(u64::MAX / 2));
-
-        // Even the lowest rate may be many times the peak, so that no run ever shows the latency. Its backlog would time
-        // out again and again until the limit on events, so the patience of the clients stands in.
-        let patience = (rate <= LOWEST_RATE).then(|| workload.timeout.as_millis_f64() / 1e3);
-        let latency = self.latency.or(patience)?;
-        let seconds = (LATENCIES * latency).max(EXCHANGES * exchange.as_millis_f64() / 1e3);
-
-        // An outage in the warm-up leaves a backlog that may be cleared.
-        let is_calm = setup.faults.is_empty() && setup.network.loss.is_never();
-        let warm_up =
-            self.point.resolved()["workload"]["warm_up"].as_str().and_then(|it| it.parse().ok());
-        let from =
-            if is_calm { Duration::ZERO } else { workload.start + warm_up.unwrap_or_default() };
-        Some(Growth {
-            from: Time::ZERO + from,
-            slack: (rate * seconds / self.batch).max(100.0),
-            lowest: None,
-            is_certain: false,
-        })
     }
 }
 
-/// Watches the backlog of a run for a growth that no sustained load has.
-struct Growth {
-    from: Time,
-    /// The requests that may be under way in a steady state.
-    slack: f64,
-    /// The smallest backlog since answers began.
-    lowest: Option<Backlog>,
-    is_certain: bool,
-}
-
-impl Growth {
-    /// Returns whether the backlog has grown twice as fast as [`LEAST`] permits, beyond the slack.
-    fn add(&mut self, now: Backlog) -> bool {
-        if now.at < self.from || now.waiting == now.requests {
-            return self.is_certain;
-        }
-        let lowest = self.lowest.filter(|lowest| lowest.waiting < now.waiting).unwrap_or(now);
-        self.lowest = Some(lowest);
-
-        let (grown, asked) = (now.waiting - lowest.waiting, now.requests - lowest.requests);
-        self.is_certain |= grown as f64 > 2.0 * (1.0 - LEAST) * asked as f64 + self.slack;
-        self.is_certain
+/// The value of a measure, or its lower bound.
+const fn at_least(measure: Measure) -> Option<f64> {
+    match measure {
+        Measure::Value(value) | Measure::Censored(value) => Some(value),
+        Measure::None => None,
     }
 }

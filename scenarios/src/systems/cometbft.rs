@@ -24,7 +24,7 @@ pub(super) const SYSTEM: System = System {
     // `timeout_broadcast_tx_commit`.
     client_timeout: Some(Duration::from_secs(10)),
     checked: "timeout_propose",
-    not_applicable: "voting_power",
+    not_applicable: "voting_power timeout_factor growth_after growth_steps",
     trials: Some(Trials {
         words: "CometBFT 0.38.19 on one machine, without fsync: 4 and 7 validators; crash, kill, pause, partition",
         nodes: &[4, 7],

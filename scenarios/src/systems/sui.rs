@@ -16,7 +16,7 @@ pub(super) const SYSTEM: System = System {
     versions: "the consensus of Sui as of 2026, with clients at its validators",
     flags: FLAGS,
     differences: DIFFERENCES,
-    checked: "fetch_after submit",
+    checked: "fetch_after submit timeout_factor growth_after growth_steps",
     ..System::PLAIN
 };
 

@@ -130,10 +130,7 @@ fn the_cpu_of_a_leader_bounds_its_throughput() {
 fn only_the_peak_of_a_stable_leader_falls_with_the_nodes() {
     let desk = Desk::new("curve-scaling");
     let sides = size("raft", "raft viewstamped-replication mysticeti");
-    let all = curves(
-        &desk,
-        &format!("{sides} nodes=4,7 payload=512B uplink=20Mbit warm_up=1s workload.until=4s"),
-    );
+    let all = curves(&desk, &format!("{sides} nodes=4,7 payload=512B uplink=20Mbit"));
     for pair in all[..size(2_usize, 4)].chunks(2) {
         near(peak(&pair[0]) / peak(&pair[1]), 2.0);
         assert!(pair.iter().all(|it| it["limit"]["resource"] == "leader_network"), "{pair:?}");
@@ -422,7 +419,8 @@ fn every_log_recovers_from_a_crash_at_a_fifth_of_its_peak() {
     for words in sample(2, all) {
         for seconds in sample(1, [3, 15]) {
             let line = format!(
-                "{words} nodes=4 latency=20ms uplink=100Mbit payload=4kB crash=n0 at=4s for={seconds}s"
+                "{words} nodes={} latency=20ms uplink=100Mbit payload=4kB crash=n0 at=4s for={seconds}s",
+                crate::steady_state::nodes_of(&words)
             );
             let [outage] = metrics(&desk, &line, ["unavailable_ms"]);
             // HotStuff needs three timeouts of 300 ms to pass a leader, and then four full blocks.

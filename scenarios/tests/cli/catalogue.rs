@@ -113,7 +113,11 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
         jolteon mempool: "digests"
         jolteon submit: "all", "one"
         jolteon timeout_factor: "none"
+        minimmit mempool: "shared", "digests"
+        minimmit submit: "all", "one"
+        minimmit timeout_factor: "none"
         mysticeti submit: "all"
+        mysticeti timeout_factor: "none"
         primary-backup acks: "all"
         primary-backup client: "polling"
         primary-backup clients_reach: "larger-side"
@@ -143,6 +147,7 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
         swim retransmit_scale: "ln", "log10"
         tendermint empty_blocks: "always", "after-change"
         tendermint submit: "all", "one"
+        tendermint timeout_factor: "none"
     "#]]
     .assert_eq(&missing);
 }

@@ -4,6 +4,7 @@ use sampling::{is_whole_range, sample};
 
 use crate::benchmark::{STEADY, curves, metrics, near, peak};
 use crate::driver::Desk;
+use crate::steady_state::nodes_of;
 
 const PACED: [&str; 5] =
     ["hotstuff", "hotstuff mempool=digests", "jolteon", "simplex", "simplex mempool=digests"];
@@ -26,7 +27,8 @@ fn every_log_carries_most_of_its_peak_and_drains_its_backlog() {
     for words in logs.chain(variants) {
         for tcp in [false, true] {
             let line = format!(
-                "{words} nodes=4 latency=20ms uplink=100Mbit payload=4kB batch=100 tcp={tcp}"
+                "{words} nodes={} latency=20ms uplink=100Mbit payload=4kB batch=100 tcp={tcp}",
+                nodes_of(words)
             );
             let peak = peak(&curves(&desk, &line)[0]);
 

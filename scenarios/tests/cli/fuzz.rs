@@ -385,6 +385,16 @@ fn the_planted_bugs_of_jolteon_and_simplex_are_found() {
 }
 
 #[test]
+#[cfg(feature = "mutants")]
+#[ignore = "long: a search"]
+fn the_planted_bugs_of_minimmit_are_found() {
+    for bug in ["MM1", "MM2", "MM3"] {
+        let desk = Desk::new(&format!("fuzz_{bug}"));
+        desk.says(&format!("fuzz minimmit mutant={bug} --events 4000000"), 10, "Found: c");
+    }
+}
+
+#[test]
 #[ignore = "long: the search shrinks what it finds"]
 fn the_seeds_of_a_scenario_with_an_expected_property_are_tried_first() {
     let desk = Desk::new("fuzz_own_seeds");

@@ -5,8 +5,7 @@ use serde_json::Value as Json;
 
 use crate::driver::Desk;
 
-const CURVE: &str =
-    "protocol = 'raft'\nnodes = 3\ncurve = true\nuplink = '10Mbit'\npayload = '16kB'\n";
+const CURVE: &str = "protocol = 'raft'\nnodes = 3\ncurve = true\nuplink = '10Mbit'\npayload = '16kB'\nworkload.arrivals = 'even'\n";
 
 fn peaks(curves: &Json) -> Vec<f64> {
     curves.as_array().expect("curves").iter().map(|it| it["peak_per_s"].as_f64().unwrap()).collect()

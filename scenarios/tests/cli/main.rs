@@ -8,6 +8,7 @@ mod as_asked;
 mod cases;
 mod benchmark;
 mod evaluation;
+mod steady_state;
 mod tcp;
 mod catalogue;
 mod charts;

@@ -240,6 +240,7 @@ fn added_metrics_shift_no_stored_ones() {
         "attempts_per_update_ratio",
         "starved_agents_count",
         "block_interval_ms",
+        "finality_ms",
     ];
     let without_price =
         [("raft", 1), ("raft-kv", 1), ("abd", 1), ("crdt", 1), ("gossip", 1), ("concession", 2)];
@@ -261,8 +262,8 @@ fn added_metrics_shift_no_stored_ones() {
         let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");
         assert_eq!(back.gauges, outcome.gauges, "{kind}");
 
-        // What the sixth release lacks, and the seventh.
-        for lacking in [&newest[..], &["block_interval_ms"]] {
+        // What the sixth release lacks, the seventh, and the eighth.
+        for lacking in [&newest[..], &["block_interval_ms", "finality_ms"], &["finality_ms"]] {
             let mut outcome = point.simulation.run(0);
             outcome.gauges.retain(|(metric, _)| !lacking.contains(&metric.name));
             let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");

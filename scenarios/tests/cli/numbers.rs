@@ -150,7 +150,7 @@ fn three_runs_are_told_as_what_they_are() {
     let desk = Desk::with_log("three_runs").verbatim();
     let words = ["sweep", "log.toml", "--seeds", "0..3", "--over", "network.loss=0%,5%"];
     let said = desk.verbose(&words).exits(0).out;
-    assert!(said.contains("0 of 3 failed for each") && said.contains("loss=0%  ✓  4 ms"), "{said}");
+    assert!(said.contains("0 of 3 failed for each") && said.contains("loss=0%  ✓  none"), "{said}");
     assert!(desk.path("results/latest/figures/fig-answer.svg").exists(), "{said}");
 }
 

@@ -1,37 +1,50 @@
 //! What a benchmark assumes, so that all its sides are measured alike, and only resources limit a curve.
 
 use serde_json::json;
+use sim_core::fault::{Fault, FaultKind, FaultSpec, When};
 use sim_core::id::NodeId;
 use sim_core::meaning::steady;
 use sim_core::settings::{Origin, Settings};
-use sim_core::setup::{CostSpec, MAX_NODES, NetworkSpec};
+use sim_core::setup::{MAX_NODES, NetworkSpec};
+use sim_core::target::Target;
 use sim_core::time::Duration;
 
+use super::timing::Timing;
 use super::{Assumed, DEFAULT, Derivation, times};
+use crate::base::assumed::SHARED;
 use crate::base::document::{items, take_at, text_of};
 use crate::load::curve::{self, CURVE, REASON, Search};
 use crate::load::defaults::schemas;
 use crate::load::pace;
 
 /// The keys of `[workload]` that only a benchmark has.
-const KEYS: [&str; 5] = ["payload", "warm_up", "client_batch", "cores", "tcp"];
+const KEYS: [&str; 8] = [
+    "payload",
+    "warm_up",
+    "client_batch",
+    "cores",
+    "tcp",
+    "downlink",
+    "client_uplink",
+    "client_downlink",
+];
 
 const PLACEMENT: &str = "workload.client_placement";
 
 /// From this round trip on, nodes count as being in different regions.
 const FAR: Duration = Duration::from_millis(10);
 
-/// The warm-up and the measured time, in slowest round trips with a sync.
-const EXCHANGES: [u64; 2] = [8, 12];
+/// No request of a steady state waits for so many slowest round trips with a sync, since batches are bounded.
+const LONGEST_QUEUE: u64 = 60;
+
+/// The exchanges of a load for each unit of [`Search::stretch`].
+const OF_STRETCH: u64 = 20;
 
 /// The most exchanges for which a rotation of leaders extends the measured time.
 const LONGEST_TURN: u64 = 40;
 
 /// A batch has room for what a leader can handle in so many exchanges.
 const EXCHANGES_OF_BATCH: u64 = 4;
-
-/// The least size of a request in a batch of the built-in protocols.
-const REQUEST_BYTES: u64 = 16;
 
 /// The least number of 1, 2 or 5 times a power of ten that is not below this one.
 fn round_number(number: u64) -> u64 {
@@ -83,6 +96,13 @@ impl Derivation<'_> {
             self.one_client_for_each_node(nodes);
         }
 
+        // The payload of a read is not replicated, so reads would flatter a store.
+        let is_beside_log = self.read::<Timing>(Timing::KEY).is_some_and(|it| it.only_writes);
+        if is_beside_log && json!(trial.load()).get("reads").is_some() {
+            let words = "only writes, as logs have no reads";
+            self.assume("workload.reads", json!("0%"), words, SHARED);
+        }
+
         if self.client_batch() > 1 && trial.workload().rate.is_some() {
             // The number of requests in a second would otherwise vary as much as that of the few batches.
             self.assume(
@@ -109,6 +129,10 @@ impl Derivation<'_> {
         if schemas(self.entry).contains_key("submit") && !is_spread {
             named.push(("protocol.submit", "requests to all replicas".to_owned()));
         }
+        if self.entry.name == "mysticeti" && !is_spread && !self.has("workload.payload") {
+            let words = "without a payload, Mysticeti's leader proposes all requests";
+            named.push(("workload.payload", words.to_owned()));
+        }
         if schemas(self.entry).contains_key("pipeline") {
             named.push(("protocol.pipeline", "a pipeline of 1 partial batch".to_owned()));
         }
@@ -129,8 +153,20 @@ impl Derivation<'_> {
             ["workload.clients", "workload.operations", PLACEMENT].iter().any(|it| self.has(it));
         // A region without nodes is there for its clients.
         let has_remote_clients = regions.iter().any(|it| it.is_empty());
-        if is_chosen || has_remote_clients || regions.iter().all(|it| it.len() == regions[0].len())
-        {
+        if is_chosen || has_remote_clients {
+            return;
+        }
+
+        // Their requests would be lost or late, which says nothing about the protocol.
+        let dead = self.dead_from_start(&network);
+        let live = (0..nodes).map(NodeId).filter(|node| !dead.contains(node));
+        let live = Vec::from_iter(live.map(|node| node.to_string()));
+        if !dead.is_empty() && !live.is_empty() {
+            let reason = "as in papers";
+            self.assume("workload.clients", json!(live.len()), "", reason);
+            return self.assume(PLACEMENT, json!(live), "clients only at live nodes", reason);
+        }
+        if regions.iter().all(|it| it.len() == regions[0].len()) {
             return;
         }
 
@@ -143,6 +179,33 @@ impl Derivation<'_> {
             let all: Vec<String> = (0..nodes).map(|node| NodeId(node).to_string()).collect();
             self.assume(PLACEMENT, json!(all), "clients beside the nodes", reason);
         }
+    }
+
+    /// The named nodes that are down for the whole load, in every run.
+    fn dead_from_start(&self, network: &NetworkSpec) -> Vec<NodeId> {
+        let mut dead = Vec::new();
+        for spec in self.faults().iter().filter_map(|fault| fault.read::<FaultSpec>().ok()) {
+            if matches!(spec.fault, Fault::Heal | Fault::Restart { .. }) {
+                return Vec::new();
+            }
+            let is_at_once = matches!(spec.when, When::At(at) if at.max.is_zero());
+            let is_certain = spec.chance.is_always() && spec.each.is_always();
+            if spec.fault.kind() != FaultKind::Crash
+                || !is_at_once
+                || !is_certain
+                || spec.lasts.is_some()
+            {
+                continue;
+            }
+            for target in spec.fault.targets() {
+                match target {
+                    Target::Node(node) => dead.push(node),
+                    Target::Zone(name) => dead.extend(network.place(&name).into_iter().flatten()),
+                    _ => {}
+                }
+            }
+        }
+        dead
     }
 
     pub(super) fn curve(&mut self) {
@@ -165,29 +228,27 @@ impl Derivation<'_> {
         for place in 0..faults {
             self.begin_at_once(&format!("fault[{place}]"));
         }
-        // Timeouts, which last several exchanges, set the pace under faults. A window takes eight to open.
-        let step = if faults > 0 {
-            times(exchange, 4).max(Duration::from_millis(600))
-        } else if self.read("workload.tcp") == Some(true) {
-            times(exchange, 2)
-        } else {
-            exchange
-        };
-        let step = step.max(times(each, curve::operations(self.client_batch()) / EXCHANGES[1]));
-        let step = times(step, Search::of(self.root.get(CURVE)).stretch.max(1).into());
-        let [warm_up, measured] = EXCHANGES.map(|count| rounded_up(times(step, count)));
+        let step = exchange.max(times(each, curve::operations(self.client_batch()) / 10));
+
+        // The search finds the length. It begins with one that holds a few requests, and the turn of each leader where
+        // turns differ: by a fault, or by the regions of leaders that keep several views.
+        let search = Search::of(self.root.get(CURVE));
+        let views = trial.pacing().map_or(1, |it| u64::from(it.leader_views));
+        let turn = if views > 1 || faults > 0 { views * u64::from(trial.setup().nodes) } else { 1 };
+        let least = times(exchange, 2 * turn.min(LONGEST_TURN)).max(times(each, 40));
+        let of_release = search.stretch.map(|it| times(step, OF_STRETCH * u64::from(it)));
+        let found = search.lasts.or(of_release).unwrap_or_default().max(least);
+        let half = rounded_up(Duration::from_nanos(found.as_nanos() / 2));
+
+        // The second half of the load is measured.
+        let start = trial.workload().start;
+        let given = self.read::<Duration>("workload.until").or(self.read("horizon"));
+        let given = given.map(|end| end.saturating_sub(start));
+        let warm_up = given.map_or(half, |length| Duration::from_nanos(length.as_nanos() / 2));
         self.assume("workload.warm_up", json!(warm_up), "", REASON);
-        // The latency of leaders that keep their turn for several views differs by their regions.
-        let turn = trial
-            .pacing()
-            .map(|it| u64::from(it.leader_views))
-            .filter(|views| *views > 1)
-            .unwrap_or(0)
-            * u64::from(trial.setup().nodes);
-        let measured = measured.max(rounded_up(times(exchange, turn.min(LONGEST_TURN))));
-        let length = self.read("workload.warm_up").unwrap_or(warm_up) + measured;
-        if !self.has("horizon") {
-            self.assume("workload.until", json!(trial.workload().start + length), "", REASON);
+        if given.is_none() {
+            let warm_up = self.read("workload.warm_up").unwrap_or(half).max(half);
+            self.assume("workload.until", json!(start + warm_up + half), "", REASON);
         }
         self.assume(curve::RATE, json!("100/s"), "", REASON);
         if load.get("keys").is_some() {
@@ -211,13 +272,9 @@ impl Derivation<'_> {
             }
         }
         if faults == 0 && !self.has("network.loss") {
-            self.outlast_queues(
-                length.max(
-                    self.read::<Duration>("workload.until")
-                        .unwrap_or_default()
-                        .saturating_sub(trial.workload().start),
-                ),
-            );
+            // The timeouts that follow from it are several times as long, and must still be durations.
+            let most = Duration::from_nanos(Duration::LONGEST.as_nanos() / 100);
+            self.outlast_queues(times(step, LONGEST_QUEUE).min(most));
         }
     }
 
@@ -250,18 +307,14 @@ impl Derivation<'_> {
 
     /// The least time that a request takes of a stable leader's CPU or uplink.
     pub(super) fn time_of_request(&self, payload: u64, nodes: u32) -> Duration {
-        let cost: CostSpec = self.read("cost").unwrap_or_default();
-        let bytes = (payload + REQUEST_BYTES) * u64::from(nodes - 1);
-        let sending = cost
-            .bytes_per_second
-            .map_or(0, |rate| bytes.saturating_mul(1_000_000_000) / rate.max(1));
-        Duration::from_nanos(sending).max(cost.receive).max(Duration::from_micros(1))
+        curve::time_of_operation(&self.read("cost").unwrap_or_default(), payload, nodes)
     }
 
     /// Near the peak, queues would end timeouts that were fitted to an idle network.
-    fn outlast_queues(&mut self, load: Duration) {
-        let words = "timeouts of nodes outlast the load";
-        for time in pace::fitted(self.entry, Duration::ZERO, load, |key| {
+    fn outlast_queues(&mut self, queue: Duration) {
+        let words = "timeouts outlast the queues";
+        self.assume("workload.timeout", json!(rounded_up(queue)), "", REASON);
+        for time in pace::fitted(self.entry, Duration::ZERO, queue, |key| {
             self.has(&format!("protocol.{key}"))
         }) {
             self.assume(

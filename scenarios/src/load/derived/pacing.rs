@@ -8,12 +8,12 @@ use sim_core::simulation::Simulation;
 use sim_core::time::Duration;
 
 use super::{Assumed, DEFAULT, Derivation, Timing};
+use crate::base::assumed::SHARED;
 use crate::load::defaults::schemas;
 use crate::systems::runs::resolve;
 
 const VIEWS: &str = "protocol.leader_views";
 const GROWTH: &str = "protocol.timeout_factor";
-const SHARED: &str = "the same for all compared protocols";
 
 fn of_views(views: u32) -> String {
     match views {
@@ -41,23 +41,35 @@ impl Derivation<'_> {
         if !schemas(self.entry).contains_key("timeout_factor") {
             return None;
         }
-        let own = self.trial(nodes)?.pacing()?;
-        let wanted = if self.has(VIEWS) { 1 } else { own.leader_views };
+        // Tendermint has a growth of its own unless it is given the common one, and no turns of several views.
+        let own = self.trial(nodes)?.pacing();
+        let has_turns = schemas(self.entry).contains_key("leader_views");
+        let wanted = own.filter(|_| !self.has(VIEWS)).map_or(1, |own| own.leader_views);
 
         // Without faults no timeout ends.
         let has_faults = self.has("fault") || self.has("network.loss");
         if let Some(views) = self.read::<Timing>(Timing::KEY).and_then(|it| it.leader_views) {
-            self.assume(VIEWS, json!(views), &of_views(views), SHARED);
+            let mut words = of_views(views);
+            words.extend((views > 1).then_some(", since one side needs that"));
+            if has_turns {
+                self.assume(VIEWS, json!(views), &words, SHARED);
+            }
+
             let steps = self.read("protocol.growth_steps").unwrap_or(Pacing::USUAL.growth_steps);
             let shared =
                 Pacing::USUAL.with_growth(self.read("protocol.growth_after").unwrap_or(1), steps);
-            let words = if has_faults { of_growth(shared) } else { String::new() };
-            self.assume(GROWTH, json!(f64::from(shared.growth) / 1e3), &words, SHARED);
+            let words =
+                if has_faults { of_growth(shared) + " on all sides" } else { String::new() };
+            if !self.has("protocol.timeout_growth") {
+                self.assume(GROWTH, json!(f64::from(shared.growth) / 1e3), &words, SHARED);
+            }
         }
 
-        for (path, words) in [(VIEWS, of_views(own.leader_views)), (GROWTH, of_growth(own))] {
-            if has_faults && !self.has(path) {
-                self.assumed.push(Assumed { path: path.to_owned(), words, reason: DEFAULT });
+        if let Some(own) = own.filter(|_| has_faults) {
+            for (path, words) in [(VIEWS, of_views(own.leader_views)), (GROWTH, of_growth(own))] {
+                if !self.has(path) {
+                    self.assumed.push(Assumed { path: path.to_owned(), words, reason: DEFAULT });
+                }
             }
         }
         Some(wanted)

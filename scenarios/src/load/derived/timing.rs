@@ -45,11 +45,19 @@ pub(crate) struct Timing {
     /// Views in a row of each leader, where several protocols with a pacemaker are compared.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) leader_views: Option<u32>,
+    /// Whether stores get only writes in a benchmark, since they are compared with logs.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) only_writes: bool,
 }
 
 impl Timing {
     /// Its key in a scenario.
     pub(crate) const KEY: &'static str = "timing";
+
+    /// What decides when faults strike and when the load ends.
+    pub(crate) const fn of_faults(self) -> [Duration; 2] {
+        [self.timeout, self.until]
+    }
 
     /// What is enough for both.
     pub(crate) fn and(self, other: Self) -> Self {
@@ -58,6 +66,7 @@ impl Timing {
             until: self.until.max(other.until),
             wait: self.wait.max(other.wait),
             leader_views: self.leader_views.max(other.leader_views),
+            only_writes: self.only_writes || other.only_writes,
         }
     }
 }

@@ -9,6 +9,7 @@ use super::{difference, unequal};
 use crate::base::numbers::{and, capitalised};
 use crate::findings::columns::{Cell, NO_OUTAGE};
 use crate::findings::compared::{Compared, FIXED, rate};
+use crate::findings::equal_defaults::Withdrawn;
 use crate::findings::ranking::{ENOUGH_PAIRS, Unproven, Win, sample};
 use crate::output::outcome::{Mark, noun};
 use crate::output::screen::saturation;
@@ -177,6 +178,26 @@ fn hidden_failover(compared: &Compared<'_>) -> Option<String> {
     })
 }
 
+/// A sentence for each pair of sides that equal defaults leave without a ranking.
+fn withdrawn(compared: &Compared<'_>) -> Vec<String> {
+    let mut sentences = Vec::new();
+    let is_same_case = |one: &Withdrawn, next: &Withdrawn| {
+        (one.win.better, one.win.worse) == (next.win.better, next.win.worse)
+            && one.settings == next.settings
+    };
+    for all in compared.withdrawn.chunk_by(is_same_case) {
+        let noun = |it: &Withdrawn| effect::noun(&compared.ranking.columns[it.win.column].column);
+        let [better, worse] =
+            [all[0].win.better, all[0].win.worse].map(|side| &compared.names[side]);
+        sentences.push(format!(
+            "Not ranked in {}: the lead of {better} is gone with {}, which equals the defaults of {worse}.",
+            and(&Vec::from_iter(all.iter().map(noun))),
+            all[0].settings
+        ));
+    }
+    sentences
+}
+
 /// The peak of each curve.
 fn peaks(compared: &Compared<'_>) -> Marked {
     let clause = |curve| format!("{} with {}", saturation::peak(curve), curve.label);
@@ -210,6 +231,8 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
     let named = compared.headline.filter(|_| !compared.named.is_empty() && safe[0] == 0);
     if let Some(significant) = effect::significant(compared, FIXED) {
         all.push((Mark::Figures, format!("{values}; {significant}.")));
+    } else if compared.withdrawn.iter().any(|it| it.win.column == FIXED) {
+        all.push((Mark::Figures, format!("{values}; no ranking.")));
     } else if let Some(headline) = named {
         all.push((Mark::Figures, difference::sentence(compared, headline)));
     } else if effect::is_tie(compared, FIXED) {
@@ -227,6 +250,7 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
         all.push((Mark::Figures, format!("{values}; no significant difference.")));
     }
     all.extend(hidden_failover(compared).map(|text| (Mark::Figures, text)));
+    all.extend(withdrawn(compared).into_iter().map(|text| (Mark::Caveat, text)));
     all.extend(lost_leaders(compared).map(|text| (Mark::Caveat, text)));
     all.extend(
         effect::unequal_totals(compared).map(|text| (Mark::Caveat, capitalised(&text) + ".")),

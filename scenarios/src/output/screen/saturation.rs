@@ -71,7 +71,8 @@ pub(crate) fn add(curves: &[Curve], points: &[Point], screen: &mut Screen) {
     for curve in curves {
         let limit = match &curve.limiting_timeout {
             Some(_) => Some("a timeout".to_owned()),
-            None => curve.limit.map(words),
+            None if curve.is_lower_bound => Some("the length of a run".to_owned()),
+            None => curve.limit.map(words).or(curve.busiest.map(|_| "no resource".to_owned())),
         };
         let cells = [Some(peak(curve)), curve.low_load_latency_ms.map(spoken), limit];
         let cells = cells.map(|cell| cell.unwrap_or_else(|| "unknown".to_owned()));
@@ -81,10 +82,23 @@ pub(crate) fn add(curves: &[Curve], points: &[Point], screen: &mut Screen) {
     screen.gap();
     let mut sentences = Vec::new();
     for curve in curves {
+        let label = if curve.label.is_empty() { "this curve" } else { &curve.label };
         if let Some(timeout) = &curve.limiting_timeout {
             let length = if timeout.is_too_long { "long" } else { "short" };
-            let label = if curve.label.is_empty() { "this curve" } else { &curve.label };
             sentences.push(format!("{} is too {length} for {label}.", timeout.setting));
+        } else if curve.is_too_short {
+            sentences.push(format!(
+                "Higher loads of {label} do not settle before the load ends: remove workload.until and duration."
+            ));
+        } else if curve.is_lower_bound {
+            sentences.push(format!(
+                "Higher loads of {label} need too many operations to settle: raise client_batch."
+            ));
+        } else if let Some(busiest) = curve.busiest.filter(|_| curve.limit.is_none()) {
+            sentences.push(format!(
+                "Nothing is saturated at the peak of {label}; busiest is {}.",
+                words(busiest)
+            ));
         }
     }
     for sentence in points.iter().flat_map(model) {

@@ -7,7 +7,8 @@ use sim_core::trace::StepKind;
 use super::{PERIODS, check, load, value};
 
 /// Protocols that change their leader on purpose, for each block or job. A timeout shows as a view change.
-const ROTATING: [&str; 6] = ["hotstuff", "jolteon", "lease", "mysticeti", "simplex", "tendermint"];
+const ROTATING: [&str; 7] =
+    ["hotstuff", "jolteon", "lease", "minimmit", "mysticeti", "simplex", "tendermint"];
 
 fn passes(outcome: &Outcome, text: &str) -> Result<(), String> {
     if outcome.verdict == Verdict::Pass {
