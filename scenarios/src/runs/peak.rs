@@ -37,6 +37,9 @@ const CLEARLY_MORE: f64 = 1.25;
 /// After an overload, the search tries this share of what was answered. A queue at the very capacity never settles.
 const JUST_BELOW: f64 = 0.98;
 
+/// A rate a tenth above a carried one gets so many times as long to settle.
+const PATIENCE: f64 = 3.0;
+
 /// The most by which one rate differs from the one before.
 const LARGEST_STEP: f64 = 8.0;
 
@@ -206,10 +209,8 @@ impl Trials<'_> {
         let (mut range, mut rate) = (Range::default(), round(first.min(highest), 3));
         let mut is_estimate = false;
         loop {
-            // Either verdict on a rate just above a carried one gives the same peak, so it is not waited for.
-            let close = range.carried.filter(|(carried, _)| rate <= carried * CLOSE);
-            let patience = close.map_or(f64::INFINITY, |(_, shown)| CLEARLY_MORE * shown.seconds);
-            let shown = self.run_with(rate, Vec::new(), patience)?;
+            let shown;
+            (rate, shown) = self.try_within(rate, &range)?;
             let is_carried = shown.trend == Trend::Steady;
             *if is_carried { &mut range.carried } else { &mut range.beyond } = Some((rate, shown));
 
@@ -239,6 +240,26 @@ impl Trials<'_> {
                 return Ok(range);
             }
         }
+    }
+
+    /// Tries a rate, and returns it or a higher one that is carried.
+    ///
+    /// A rate just above a carried one may be the very capacity, at which a trial never ends. So it gets little time. If
+    /// that settles nothing, a rate one step further tells whether it was only slow to settle.
+    fn try_within(&mut self, rate: f64, range: &Range) -> Result<(f64, Shown), Error> {
+        let Some((_, carried)) = range.carried.filter(|(from, _)| rate <= from * CLOSE) else {
+            return Ok((rate, self.run_with(rate, Vec::new(), f64::INFINITY)?));
+        };
+        let shown = self.run_with(rate, Vec::new(), CLEARLY_MORE * carried.seconds)?;
+
+        let further = round(rate * CLOSE, 3);
+        if shown.trend == Trend::Unsettled && range.beyond.is_none_or(|(to, _)| further < to) {
+            let other = self.run_with(further, Vec::new(), PATIENCE * carried.seconds)?;
+            if other.trend == Trend::Steady {
+                return Ok((further, other));
+            }
+        }
+        Ok((rate, shown))
     }
 
     /// Tries whether other timeouts raise the peak. No utilisation shows that: the service works well up to some load,

@@ -453,7 +453,8 @@ fn every_replica_verifies_each_request_once() {
 #[ignore = "long: searches for the peaks of four curves"]
 fn with_a_shared_mempool_the_peak_does_not_fall_with_the_nodes() {
     let desk = Desk::new("curve-mempool");
-    let line = "jolteon jolteon:mempool=shared nodes=4,7 regions=east-1,west-1,north-1 round_trip=10ms payload=10kB uplink=100Mbit";
+    // The arrivals of one short load differ from their rate by 2 %.
+    let line = "jolteon jolteon:mempool=shared nodes=4,7 regions=east-1,west-1,north-1 round_trip=10ms payload=10kB uplink=100Mbit seeds=0..3";
     let peaks = Vec::from_iter(curves(&desk, line).iter().map(peak));
     let uplink = 12.5e6 / 10_080.0;
     // A rotating leader hands over when a quorum has its block, so its peak falls a little less than by half.

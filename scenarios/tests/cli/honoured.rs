@@ -113,7 +113,7 @@ fn the_search_of_a_curve_ends() {
     desk.says("curve.toml uplink=1", 2, "does not sustain 0.001/s");
     let slow = document(&desk, "curve.toml payload=1MiB uplink=1Mbit --no-figures");
     assert_near(&peaks(&slow["curves"]), &[125e3 / 2.0 / 1_048_576.0]);
-    desk.says("curve.toml -v --no-figures", 0, "raft: trying 38/s");
+    desk.says("curve.toml -v --no-figures", 0, "raft: trying 49/s");
 
     desk.says("test curve.toml limits.events=1000 --junit j.xml", 20, "UNDECIDED");
     assert!(desk.text("j.xml").contains("the curve has a peak"));

@@ -88,7 +88,7 @@ fn a_long_latency_is_no_overload() {
 
 /// Draws a stall, and checks that it is called an outage if it is ten times as long as any latency without it.
 fn check_stall(turn: u64) -> bool {
-    let desk = Desk::new(&format!("stall-{turn}"));
+    let desk = Desk::new(&format!("stall-{turn}")).verbatim();
     let mut random = Streams::new(turn).chacha(Stream::Load, 0);
     let mut pick = |all: &[&'static str]| all[random.below(all.len() as u64) as usize];
     let system = format!(
@@ -277,5 +277,5 @@ fn a_store_beside_a_log_gets_only_writes() {
     let desk = Desk::new("only-writes");
     let line = "epaxos nodes=3 payload=1kB workload.until=2s seeds=0..1";
     desk.says(line, 0, "50 % reads");
-    desk.says(&format!("raft {line}"), 0, "only writes");
+    desk.says(&format!("raft {line}"), 0, "reads – 0%");
 }
