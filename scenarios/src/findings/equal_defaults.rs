@@ -43,7 +43,7 @@ pub(crate) fn withdraw(compared: &mut Compared<'_>, plan: &Plan, budget: &mut Bu
         // No lead is left untried for its cost: the runs that have shown it were more.
         let seeds = (budget.room(budget.usual) / 2).clamp(SEEDS[0], SEEDS[1]).min(plan.seeds.len());
         let set = |document: &mut Json| {
-            changes.iter().for_each(|(path, new)| defaults::set(document, path, new))
+            changes.iter().for_each(|(path, new)| defaults::set(document, path, new));
         };
         let Some(changed) = variant(own, u64::MAX, set) else { continue };
 

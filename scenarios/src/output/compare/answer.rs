@@ -3,12 +3,14 @@
 use records::outage::UNAVAILABLE;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
+use sim_core::time::Duration;
 
 use super::sides::{self, Concluded, grouped};
 use super::{difference, unequal};
 use crate::base::numbers::{and, capitalised};
 use crate::findings::columns::{Cell, NO_OUTAGE};
 use crate::findings::compared::{Compared, FIXED, rate};
+use crate::findings::comparison::Side;
 use crate::findings::equal_defaults::Withdrawn;
 use crate::findings::ranking::{ENOUGH_PAIRS, Unproven, Win, sample};
 use crate::output::outcome::{Mark, noun};
@@ -151,6 +153,13 @@ fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
     })
 }
 
+/// The milliseconds in which a client of a side has asked every node.
+fn longest_retry(side: &Side) -> Option<f64> {
+    let settings = &side.about.as_ref()?.settings;
+    let timeout: Duration = settings["workload"]["timeout"].as_str()?.parse().ok()?;
+    Some(timeout.as_millis_f64() * settings["protocol"]["nodes"].as_f64()?)
+}
+
 /// The failovers, where the outages do not tell the sides apart because they end with the clients' next retry.
 fn hidden_failover(compared: &Compared<'_>) -> Option<String> {
     /// An outage that is so much longer than its failover is mostly the wait for that retry.
@@ -163,10 +172,15 @@ fn hidden_failover(compared: &Compared<'_>) -> Option<String> {
     }
 
     let mut is_hidden = false;
-    for (outage, failover) in
-        outage.cells.iter().flatten().zip(columns[place].cells.iter().flatten())
-    {
-        is_hidden |= outage.value()? > HIDDEN * failover.value()?;
+    for (outages, failovers) in outage.cells.iter().zip(&columns[place].cells) {
+        for ((outage, failover), side) in outages.iter().zip(failovers).zip(compared.sides) {
+            let (outage, failover) = (outage.value()?, failover.value()?);
+            // No retry explains more. A leader may have outlasted a time without a quorum, which its failover then lacks.
+            if longest_retry(side).is_some_and(|retry| outage - failover > retry) {
+                return None;
+            }
+            is_hidden |= outage > HIDDEN * failover;
+        }
     }
     let ranked =
         effect::significant(compared, place).map(|it| format!("; {it}")).unwrap_or_default();
