@@ -131,6 +131,7 @@ pub(crate) fn search(
         },
         changes_views: false,
         repeats: false,
+        undecided_after: 0.0,
     };
     let latency = trials.idle_latency()?;
     trials.needs.first_latency = 2.0 * latency;
@@ -160,9 +161,11 @@ pub(crate) fn search(
     let is_unsettled = beyond.is_none_or(|(rate, it)| {
         it.trend == Trend::Unsettled && it.seconds * CLOSE >= trials.longest(rate)
     });
+    let is_too_short = has_fixed_length(point)
+        && CLOSE * shown.seconds.max(trials.undecided_after) >= length(point);
     let search = Search {
         lasts: Some(Duration::from_millis((shown.seconds * 1e3).ceil() as u64)),
-        is_unsettled,
+        is_unsettled: is_unsettled || is_too_short,
         full_batches: full_batches.map(|share| (share * 100.0).round() as u8),
         raised_by: trials.limiting_timeout(peak),
         ..Search::default()
@@ -201,6 +204,8 @@ struct Trials<'a> {
     /// Whether the timeouts of nodes may have expired in some run, and whether clients have repeated many requests.
     changes_views: bool,
     repeats: bool,
+    /// The longest load that was neither steady nor diverging, in seconds.
+    undecided_after: f64,
 }
 
 impl Trials<'_> {
@@ -314,7 +319,8 @@ impl Trials<'_> {
 
     /// The longest load of a trial at this rate, in seconds.
     fn longest(&self, rate: f64) -> f64 {
-        if has_fixed_length(self.point) {
+        // In a longer load, the same faults would weigh less.
+        if has_fixed_length(self.point) && !self.point.simulation.setup().faults.is_empty() {
             return length(self.point);
         }
         let of_memory = MOST_OPERATIONS * self.batch / rate;
@@ -372,7 +378,11 @@ impl Trials<'_> {
             let order = (other.trend == Trend::Steady).cmp(&(one.trend == Trend::Steady));
             order.then(one.seconds.total_cmp(&other.seconds))
         });
-        Ok(all[all.len() / 2])
+        let median = all[all.len() / 2];
+        if median.trend == Trend::Unsettled {
+            self.undecided_after = self.undecided_after.max(median.seconds);
+        }
+        Ok(median)
     }
 
     fn run_one(&self, point: &Point, seed: u64, probe: &Probe) -> Result<Outcome, Error> {

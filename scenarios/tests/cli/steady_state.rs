@@ -279,3 +279,20 @@ fn a_store_beside_a_log_gets_only_writes() {
     desk.says(line, 0, "50 % reads");
     desk.says(&format!("raft {line}"), 0, "reads – 0%");
 }
+
+/// Raft's leader stays in office while there is no quorum, so its failover lacks that time.
+#[test]
+fn a_failover_is_not_ranked_without_the_time_of_the_fault() {
+    let line = "compare raft pbft nodes=4 partition=[n0,n1] for=9s seeds=0..5";
+    let said = Desk::new("failover-without-quorum").says(line, 0, "a tie");
+    assert!(!said.out.contains("significantly better"), "{said:?}");
+}
+
+/// The uplink carries 39 requests a second. So few cannot show a steady state in four seconds.
+#[test]
+fn a_short_load_does_not_shorten_the_search() {
+    let desk = Desk::new("short-load");
+    let line = "raft batch=1 nodes=3 payload=16kB uplink=10Mbit warm_up=1s until=5s";
+    let curve = &curves(&desk, line)[0];
+    assert!((28.0..40.0).contains(&peak(curve)), "{curve}");
+}
