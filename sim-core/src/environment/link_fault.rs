@@ -8,7 +8,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::environment::latency::Latency;
+use crate::values::latency::Latency;
 use crate::values::rng::Ratio;
 use crate::values::time::Duration;
 

@@ -1,6 +1,5 @@
 //! The environment of an experiment: network, faults, adversary, clocks and disks.
 
-pub mod latency;
 pub mod link_fault;
 pub mod wan_latencies;
 pub mod target;

@@ -13,10 +13,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::environment::adversary::{AdversarySpec, AttackSpec};
 use crate::environment::fault::{CrashKeeps, Fault, FaultSpec};
-use crate::environment::latency::Latency;
 use crate::values::bytes;
 use crate::values::corrections::Correction;
 use crate::values::id::{Cluster, NodeId};
+use crate::values::latency::Latency;
 use crate::values::order::Order as _;
 use crate::values::time::Duration;
 

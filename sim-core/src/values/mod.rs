@@ -9,6 +9,7 @@ pub mod id;
 pub mod settings;
 pub mod bounds;
 pub mod rng;
+pub mod latency;
 pub(crate) mod clock;
 pub mod signature;
 pub mod corrections;

@@ -8,10 +8,10 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
 use super::{CrashKeeps, Exit, FaultKind, FaultSpec, Shape};
 use crate::environment::adversary::Strategy;
-use crate::environment::latency::Latency;
 use crate::environment::target::Targets;
 use crate::interface::protocol_event::ProtocolEventKind;
 use crate::interface::workload::Rate;
+use crate::values::latency::Latency;
 use crate::values::rng::Ratio;
 use crate::values::time::{Duration, DurationRange, Shift};
 

@@ -8,10 +8,10 @@ use serde::Deserialize;
 
 use super::{ClockTrouble, CrashKeeps, DiskTrouble, Fault, FaultSpec, Loss, Shape, When};
 use crate::environment::adversary::{AttackSpec, Strategy};
-use crate::environment::latency::Latency;
 use crate::environment::link_fault::LinkFault;
 use crate::environment::target::Target;
 use crate::interface::protocol_event::ProtocolEventKind;
+use crate::values::latency::Latency;
 use crate::values::notation::vocabulary;
 use crate::values::rng::Ratio;
 use crate::values::time::{Duration, DurationRange, Shift};

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 
-use crate::environment::latency::Latency;
 use crate::environment::link_fault::{LinkFault, one};
 use crate::environment::wan_latencies;
 use crate::values::id::NodeId;
+use crate::values::latency::Latency;
 use crate::values::rng::Ratio;
 use crate::values::schema;
 use crate::values::time::Duration;

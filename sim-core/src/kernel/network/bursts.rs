@@ -1,7 +1,7 @@
 //! Burst loss: good and bad periods of links, as a pure function of key, link and time.
 
-use crate::environment::latency::Latency;
 use crate::environment::link_fault::LinkFault;
+use crate::values::latency::Latency;
 use crate::values::rng::{Key, Ratio};
 use crate::values::time::{Duration, Time};
 

@@ -3,9 +3,9 @@
 use super::link_rules::Rule;
 use super::queues::Queues;
 use super::{Lane, Network, PacketInfo};
-use crate::environment::latency::Latency;
 use crate::environment::link_fault::LinkFault;
 use crate::values::id::NodeId;
+use crate::values::latency::Latency;
 use crate::values::rng::{Draw, scale};
 use crate::values::time::{Duration, Time};
 

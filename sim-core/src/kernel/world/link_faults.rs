@@ -254,7 +254,6 @@ mod tests {
     use super::*;
     use crate::environment::experiment::Experiment;
     use crate::environment::fault::{Fault, FaultSpec};
-    use crate::environment::latency::Latency;
     use crate::environment::link_fault::LinkFault;
     use crate::environment::setup::InFlight;
     use crate::interface::message::Kinds;
@@ -263,6 +262,7 @@ mod tests {
     use crate::kernel::network::{Cut, LinkRule, Parts};
     use crate::results::outcome::Measure;
     use crate::values::id::OpId;
+    use crate::values::latency::Latency;
     use crate::values::rng::{Ratio, Streams};
 
     const MESSAGES: u32 = 10;

@@ -6,7 +6,6 @@
 
 use super::World;
 use crate::environment::fault::{DiskTrouble, Fault};
-use crate::environment::latency::Latency;
 use crate::environment::link_fault::LinkFault;
 use crate::environment::setup::Gst;
 use crate::kernel::clients::Request;
@@ -15,6 +14,7 @@ use crate::kernel::network::Parts;
 use crate::kernel::service::Claim;
 use crate::results::outcome::OutOfUse;
 use crate::values::id::{ClientId, NodeId, NodeSet};
+use crate::values::latency::Latency;
 use crate::values::rng::Ratio;
 use crate::values::time::{Duration, Time};
 

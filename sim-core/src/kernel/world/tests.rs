@@ -5,7 +5,6 @@ use super::{Caused, Keep, Occurrence, World};
 use crate::environment::adversary::{AttackSpec, Strategy};
 use crate::environment::experiment::Experiment;
 use crate::environment::fault::{Fault, FaultSpec, Profile};
-use crate::environment::latency::Latency;
 use crate::environment::link_fault::LinkFault;
 use crate::environment::target::Target;
 use crate::interface::erased::Input;
@@ -14,6 +13,7 @@ use crate::interface::workload::Followers;
 use crate::kernel::host::ProtocolHost;
 use crate::kernel::node::Output;
 use crate::values::id::{ClientId, NodeId};
+use crate::values::latency::Latency;
 use crate::values::rng::Ratio;
 use crate::values::time::Duration;
 

@@ -13,7 +13,8 @@ use std::sync::Arc;
 use crate::values::rng::{scale, unit};
 use crate::values::time::{Duration, DurationRange};
 
-use quantile::{NORMAL_P99, exponential_quantile, normal_quantile};
+pub(crate) use quantile::normal_quantile;
+use quantile::{NORMAL_P99, exponential_quantile};
 pub use tabled::{Empirical, Mixture, Part};
 
 /// A distribution of delays.

@@ -37,7 +37,7 @@ pub(super) fn exponential_quantile(bits: u64) -> f64 {
 ///
 /// Acklam's rational approximation (2003); the relative error stays below 1.15e-9.
 #[inline(always)]
-pub(super) fn normal_quantile(p: f64) -> f64 {
+pub(crate) fn normal_quantile(p: f64) -> f64 {
     const A: [f64; 6] = [
         -3.969_683_028_665_376e1,
         2.209_460_984_245_205e2,
