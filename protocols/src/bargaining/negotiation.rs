@@ -56,10 +56,20 @@ pub(crate) fn think<P>(round: u32, ctx: &mut Context<'_, P>) -> bool
 where
     P: Protocol<Problem = Bargaining, Timer = Timer>,
 {
-    let range = ctx.extras().settings::<ModelCalls>().time_of(ctx.me().index());
-    let Some(range) = range.filter(|it| round > 0 && !it.max.is_zero()) else { return false };
+    let calls: ModelCalls = ctx.extras().settings();
+    let thinking = calls.thinking_of(ctx.me().index());
+    let Some(thinking) = thinking.filter(|it| round > 0 && !it.span().max.is_zero()) else {
+        return false;
+    };
+
     let call = CallId { seed: ctx.extras().seed(), agent: ctx.me().index(), number: round.into() };
-    let failures = ctx.extras().settings::<CallFailures>().before_success(call, Some(range));
+    let settings: CallFailures = ctx.extras().settings();
+    let (failures, range) = settings.make(call, thinking, settings.attempts());
+    if failures.is_given_up {
+        // It has no offer to make, and so stays silent until its deadline.
+        ctx.cancel_timer(Timer::Repeat);
+        return true;
+    }
     let takes = ctx.random().between(range).saturating_add(failures.time);
     ctx.set_timer(Timer::Repeat, takes);
     true

@@ -586,7 +586,11 @@ fn stored(metrics: &'static [Metric], count: usize) -> Vec<&'static Metric> {
     let mut own: Vec<&Metric> = metrics.iter().collect();
     if count < own.len() {
         // What version 0.1.9 added.
-        own.retain(|metric| **metric != Described::FINALITY.metric);
+        let added = [Described::FINALITY.metric, Described::ABANDONED_CALLS.metric];
+        let of_votes = ["false_approval_ratio", "false_rejection_ratio"];
+        own.retain(|metric| {
+            !added.contains(metric) && !of_votes.iter().any(|name| metric.name.ends_with(name))
+        });
     }
     if count < own.len() {
         // What version 0.1.8 added.

@@ -268,6 +268,17 @@ impl Described {
         "failed model calls",
     );
 
+    /// The model calls on which an agent gave up, so that their work was left undone.
+    pub const ABANDONED_CALLS: Self = Self::new(
+        Metric {
+            name: "abandoned_calls_count",
+            summary: "model calls that failed in all attempts that `call_retries` allows; empty without that limit",
+            may_be_censored: false,
+        },
+        Better::Less,
+        "abandoned model calls",
+    );
+
     /// Whether a metric is one of those above, or [`steady`]. A problem may list them after those of its gauge, and the
     /// kernel measures them.
     pub fn is_of_kernel(metric: &Metric) -> bool {
@@ -287,6 +298,7 @@ impl Described {
             Self::VOTERS,
             Self::PRICE,
             Self::FAILED_CALLS,
+            Self::ABANDONED_CALLS,
             Self::BLOCK_INTERVAL,
             Self::FINALITY,
         ]

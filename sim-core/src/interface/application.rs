@@ -226,7 +226,7 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         application.clients = Clients(clients.collect());
         application.are_disks_intact = extras.edition() >= Edition::V4;
         application.gauge = Pr::gauge_with(load, cluster, extras);
-        application.thinking = Pr::thinking(cluster, extras);
+        application.thinking = Pr::thinking_with(load, cluster, extras);
         application.history = keeps_history.then(Vec::new);
         application
     }

@@ -3,12 +3,16 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::call_time::CallTime;
 use crate::values::extras::ExtraKeys;
 use crate::values::rng::{Draw, Key, Random as _, Ratio, Stream, Streams};
 use crate::values::time::{Duration, DurationRange};
 
 /// The branch of the load's random stream that belongs to failures.
 const BRANCH: u64 = 0xca11;
+
+/// A call that fails so often is given up even without a limit. Its timeout is shorter than nearly all its attempts.
+const MOST_ATTEMPTS: u64 = 100_000;
 
 /// Keys of `[workload]` for model calls that fail. A problem accepts them by naming [`KEYS`](Self::KEYS) among its
 /// `MORE_KEYS`, and lists [`Described::FAILED_CALLS`](crate::meaning::Described::FAILED_CALLS) among its metrics.
@@ -25,14 +29,15 @@ pub struct CallFailures {
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "uncertain")]
     #[schemars(extend("x-drawn" = false))]
     call_hangs: Vec<Ratio>,
-    /// Time after which an agent gives up on a call that hangs; a scenario assumes three times the slowest call.
+    /// Time after which an agent breaks off a call that hangs or is slow, and repeats it. With `call_hangs`, a scenario
+    /// assumes three times the slowest call.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "call_hangs"))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "call_hangs or thinking or answers"))]
     call_timeout: Option<Duration>,
-    /// Number of times that a voter repeats the call for its opinion before it abstains; default: 2. Other calls are
-    /// repeated until they succeed.
+    /// Number of times that an agent repeats a failed call before it gives up. By default a voter and the agent of a
+    /// pipeline repeat it twice, and all others until it succeeds.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "call_errors or call_hangs or rate_limit or rate_limits or provider_down"))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "call_errors or call_hangs or call_timeout or rate_limit or rate_limits or token_limit or token_limits or provider_down"))]
     call_retries: Option<u32>,
 }
 
@@ -72,14 +77,20 @@ impl CallFailures {
         self.call_errors.len().max(self.call_hangs.len())
     }
 
+    /// Whether any attempt can fail, apart from what providers do.
+    pub fn can_fail(&self) -> bool {
+        self.agents() > 0 || self.call_timeout.is_some()
+    }
+
     /// The failures before a call succeeds, which otherwise takes the time `thinking`.
     pub fn before_success(&self, call: CallId, thinking: Option<DurationRange>) -> Failures {
-        self.draw(call, thinking, u64::MAX)
+        self.make(call, &thinking.map_or(CallTime::INSTANT, CallTime::from), u64::MAX).0
     }
 
     /// The failures of the call from which a voter has its opinion.
     pub fn before_opinion(&self, call: CallId, thinking: Option<DurationRange>) -> Failures {
-        self.draw(call, thinking, self.attempts_of_voter())
+        let thinking = thinking.map_or(CallTime::INSTANT, CallTime::from);
+        self.make(call, &thinking, self.attempts_of_voter()).0
     }
 
     /// How often a voter tries the call for its opinion.
@@ -87,50 +98,72 @@ impl CallFailures {
         u64::from(self.call_retries.unwrap_or(Self::RETRIES)) + 1
     }
 
-    /// The fates of the attempts of a call that reach its model.
-    pub(crate) fn fates(&self, call: CallId, thinking: Option<DurationRange>) -> Fates {
-        let own = |list: &[Ratio]| {
-            list.get(call.agent % list.len().max(1)).copied().unwrap_or(Ratio::NEVER)
-        };
-        let thinking = thinking.unwrap_or(DurationRange::exactly(Duration::ZERO));
-        let key = Streams::new(call.seed).key(Stream::Load).branch(BRANCH);
-        Fates {
-            errors: own(&self.call_errors),
-            hangs: own(&self.call_hangs),
-            thinking,
-            timeout: self.call_timeout.unwrap_or(thinking.max),
-            key,
-            draw: key.branch(call.agent as u64).member(call.number),
-        }
+    /// How often an agent tries a call that by default it repeats until it succeeds.
+    pub fn attempts(&self) -> u64 {
+        self.call_retries.map_or(u64::MAX, |retries| u64::from(retries) + 1)
     }
 
+    /// Makes a call with at most so many `attempts`. Returns its failures, and the range from which the caller draws the
+    /// time of the attempt that succeeds. That is one exact time, unless all times of a range are equally likely.
+    pub fn make(
+        &self,
+        call: CallId,
+        thinking: &CallTime,
+        attempts: u64,
+    ) -> (Failures, DurationRange) {
+        let uncut = thinking.range().filter(|it| self.call_timeout.is_none_or(|end| end >= it.max));
+        if let Some(range) = uncut.filter(|_| self.agents() == 0) {
+            return (Failures::default(), range);
+        }
+        let (failures, last) = self.make_exactly(call, thinking, attempts);
+        (failures, uncut.filter(|_| !failures.is_given_up).unwrap_or(DurationRange::exactly(last)))
+    }
+
+    /// The same with the exact time of the attempt that succeeds, which is zero if none does.
+    ///
     /// The result depends on the call alone. Whoever waits for a call and whoever charges for it therefore agree, and
     /// failures disturb no other random choice of a run.
-    fn draw(&self, call: CallId, thinking: Option<DurationRange>, attempts: u64) -> Failures {
-        let mut failures = Failures::default();
-        if self.agents() == 0 {
-            return failures;
-        }
-
-        let mut fates = self.fates(call, thinking);
-        while failures.count < attempts {
+    pub fn make_exactly(
+        &self,
+        call: CallId,
+        thinking: &CallTime,
+        attempts: u64,
+    ) -> (Failures, Duration) {
+        let (mut failures, mut fates) = (Failures::default(), self.fates(call, thinking));
+        while failures.count < attempts.min(MOST_ATTEMPTS) {
             let (succeeds, time) = fates.draw();
             if succeeds {
-                return failures;
+                return (failures, time);
             }
             failures.count += 1;
             failures.time = failures.time.saturating_add(time).min(Duration::LONGEST);
         }
-        Failures { is_given_up: true, ..failures }
+        (Failures { is_given_up: true, ..failures }, Duration::ZERO)
+    }
+
+    /// The fates of the attempts of a call that reach its model.
+    pub(crate) fn fates(&self, call: CallId, thinking: &CallTime) -> Fates {
+        let own = |list: &[Ratio]| {
+            list.get(call.agent % list.len().max(1)).copied().unwrap_or(Ratio::NEVER)
+        };
+        let key = Streams::new(call.seed).key(Stream::Load).branch(BRANCH);
+        Fates {
+            errors: own(&self.call_errors),
+            hangs: own(&self.call_hangs),
+            thinking: thinking.clone(),
+            timeout: self.call_timeout.unwrap_or_else(|| thinking.span().max),
+            key,
+            draw: key.branch(call.agent as u64).member(call.number),
+        }
     }
 }
 
 /// Draws what becomes of each attempt of one call.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Fates {
     errors: Ratio,
     hangs: Ratio,
-    thinking: DurationRange,
+    thinking: CallTime,
     timeout: Duration,
     key: Key,
     draw: Draw,
@@ -141,8 +174,8 @@ impl Fates {
     pub(crate) fn draw(&mut self) -> (bool, Duration) {
         // Every attempt takes the same draws, so that its fate does not depend on its time.
         let (is_hanging, is_error) = (self.draw.chance(self.hangs), self.draw.chance(self.errors));
-        let takes = self.key.member(self.draw.next_u64()).between(self.thinking);
-        if is_hanging { (false, self.timeout) } else { (!is_error, takes) }
+        let takes = self.thinking.draw(&mut self.key.member(self.draw.next_u64()));
+        if is_hanging || takes > self.timeout { (false, self.timeout) } else { (!is_error, takes) }
     }
 }
 

@@ -6,6 +6,7 @@ pub mod rising;
 pub mod message;
 pub mod workload;
 pub mod placement;
+pub mod call_time;
 pub mod call_failures;
 pub mod providers;
 pub mod giving_up;

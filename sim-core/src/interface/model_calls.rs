@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::call_time::CallTime;
 use crate::values::extras::ExtraKeys;
 use crate::values::time::DurationRange;
 
@@ -15,7 +16,7 @@ pub struct ModelCalls {
     /// Time of the model call before each request, by agent; a list that is too short starts over. With a `rate`,
     /// calls overlap.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) thinking: Vec<DurationRange>,
+    pub(crate) thinking: Vec<CallTime>,
     /// Tokens of the model call before each request, by agent; a list that is too short starts over.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) tokens: Vec<u64>,
@@ -28,9 +29,14 @@ impl ModelCalls {
     /// The keys `thinking`, `tokens` and `price`.
     pub const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["thinking", "tokens", "price"]);
 
-    /// The time of one call of an agent; `None` if calls take no time.
+    /// From the fastest to the slowest call of an agent; `None` if calls take no time.
     pub fn time_of(&self, agent: usize) -> Option<DurationRange> {
-        self.thinking.get(agent % self.thinking.len().max(1)).copied()
+        self.thinking_of(agent).map(CallTime::span)
+    }
+
+    /// How long the calls of an agent take; `None` if they take no time.
+    pub fn thinking_of(&self, agent: usize) -> Option<&CallTime> {
+        self.thinking.get(agent % self.thinking.len().max(1))
     }
 
     /// The length of the longest list; 0 if clients call no model.

@@ -134,6 +134,11 @@ pub trait Problem: Sized + Send + 'static {
         Vec::new()
     }
 
+    /// The same, for times that depend on the load of the run.
+    fn thinking_with(_load: &Self::Load, cluster: Cluster, extras: &Extras) -> Vec<DurationRange> {
+        Self::thinking(cluster, extras)
+    }
+
     /// Returns how many [payloads](crate::protocol::Protocol::PAYLOADS) a request carries to a node.
     fn request_payloads(_request: &Self::Request) -> usize {
         1

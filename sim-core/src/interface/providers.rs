@@ -9,8 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::rate_limit::RateLimit;
-pub(crate) use self::traffic::{Attempt, Call};
-pub use self::traffic::{CallResult, Traffic};
+pub use self::traffic::{Attempt, Call, CallResult, Traffic};
 use crate::interface::call_failures::CallFailures;
 use crate::values::extras::ExtraKeys;
 use crate::values::time::{Duration, Time};
@@ -38,6 +37,19 @@ pub struct Providers {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("x-drawn" = false))]
     pub rate_limits: BTreeMap<String, RateLimit>,
+    /// Tokens that each provider accepts, such as "30000/min", in the same way. A call takes its `tokens` when it begins.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "tokens or answers"))]
+    pub token_limit: Option<RateLimit>,
+    /// Other values of `token_limit` for single providers, as in `token_limits.NAME`.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub token_limits: BTreeMap<String, RateLimit>,
+    /// Whether an agent that a limit refuses waits for as long as the header `Retry-After` says, and does not back off;
+    /// default: false. The header has the whole seconds until the limit admits that call.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "rate_limit or rate_limits or token_limit or token_limits"))]
+    pub retry_after: Option<bool>,
     /// Provider that is down, or "all". It refuses calls, and those that are under way fail.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -53,11 +65,11 @@ pub struct Providers {
     /// Pause before the first retry of a failed call, at least 1 ms. It doubles with each retry, up to 64 times this.
     /// Default: 1 s where a provider can refuse calls, and otherwise no pause.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "call_errors or call_hangs or rate_limit or rate_limits or provider_down"))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "call_errors or call_hangs or call_timeout or rate_limit or rate_limits or token_limit or token_limits or provider_down"))]
     pub call_backoff: Option<Duration>,
     /// Whether each of these pauses is drawn between half and one and a half times its length; default: true.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "call_backoff or rate_limit or rate_limits or provider_down"))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "call_backoff or rate_limit or rate_limits or token_limit or token_limits or provider_down"))]
     pub call_jitter: Option<bool>,
 }
 
@@ -67,6 +79,9 @@ impl Providers {
         "provider",
         "rate_limit",
         "rate_limits",
+        "token_limit",
+        "token_limits",
+        "retry_after",
         "provider_down",
         "down_at",
         "down_for",
@@ -88,7 +103,22 @@ impl Providers {
 
     /// Whether a provider can refuse a call.
     pub fn can_refuse(&self) -> bool {
-        self.rate_limit.is_some() || !self.rate_limits.is_empty() || self.provider_down.is_some()
+        self.has_limits() || self.provider_down.is_some()
+    }
+
+    /// Whether a provider limits calls or tokens.
+    pub fn has_limits(&self) -> bool {
+        let of_single = !self.rate_limits.is_empty() || !self.token_limits.is_empty();
+        of_single || self.rate_limit.is_some() || self.token_limit.is_some()
+    }
+
+    /// The limits of an agent's provider: on calls, and on tokens.
+    pub fn limits_of(&self, agent: usize) -> [Option<RateLimit>; 2] {
+        let provider = self.of(agent);
+        [
+            self.rate_limits.get(provider).copied().or(self.rate_limit),
+            self.token_limits.get(provider).copied().or(self.token_limit),
+        ]
     }
 
     /// Whether these settings change any call.
@@ -99,7 +129,7 @@ impl Providers {
     /// The settings that take effect beside these failures: where no call can fail, nobody backs off.
     #[must_use]
     pub fn in_effect(self, failures: &CallFailures) -> Self {
-        if self.can_refuse() || failures.agents() > 0 { self } else { Self::default() }
+        if self.can_refuse() || failures.can_fail() { self } else { Self::default() }
     }
 
     /// The longest time that an agent pauses before so many retries together.

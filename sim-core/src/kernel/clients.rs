@@ -181,6 +181,8 @@ pub(crate) struct Clients {
     thinking: Vec<DurationRange>,
     /// The model calls that precede requests, if the scenario has any.
     pub(crate) calls: Option<Calls>,
+    /// The requests that were never made, because their calls failed.
+    dropped: u32,
     /// The agents whose open requests no metric counts.
     left_out: NodeSet,
     /// When the warm-up ends.
@@ -267,6 +269,7 @@ impl Clients {
             have_one_question: false,
             thinking: Vec::new(),
             calls: None,
+            dropped: 0,
             left_out: NodeSet::EMPTY,
             warm: None,
             batch: 1,
@@ -327,6 +330,38 @@ impl Clients {
             .next_closed(client, now, without_call)?
             .max(now.checked_add(self.workload.timeout)?);
         (next < self.until && !self.is_exhausted(now)).then_some(next)
+    }
+
+    /// Drops the request of a client, and returns `true`, if the call for it has failed in all its attempts.
+    pub(crate) fn drops_request(&mut self, client: ClientId) -> bool {
+        let has_call = self.is_closed_loop() && !self.callers[client.0 as usize].skips_call;
+        let Some(calls) = self.calls.as_mut().filter(|_| has_call) else { return false };
+        let is_dropped = calls.abandon(client);
+        if is_dropped {
+            calls.pass_turn(client);
+            self.dropped += 1;
+        }
+        is_dropped
+    }
+
+    /// When a client that has dropped a request makes the next one, if it has any left.
+    pub(crate) fn due_after_drop(
+        &mut self,
+        client: ClientId,
+        now: Time,
+        without_call: Option<Duration>,
+    ) -> Option<Time> {
+        if self.workload.requests.is_some_and(|most| most <= self.workload.clients) {
+            return None;
+        }
+        // A refusal takes no time, so without this pause an agent would drop requests forever at one instant.
+        let next = self.next_closed(client, now, without_call)?;
+        Some(next.max(now.checked_add(self.workload.timeout)?)).filter(|it| !self.is_exhausted(*it))
+    }
+
+    /// The requests that were made or dropped.
+    const fn used_up(&self) -> u32 {
+        self.made + self.dropped
     }
 
     /// When clients begin.
@@ -411,7 +446,7 @@ impl Clients {
             true => self.given_due(client, sequence as usize).is_none_or(|due| due > now),
             // An agent that is ready early does not take the turn of another.
             false => self.workload.requests.is_some_and(|most| {
-                self.made >= most
+                self.used_up() >= most
                     || self.have_one_question && sequence >= most.div_ceil(self.workload.clients)
             }),
         };
@@ -683,7 +718,7 @@ impl Clients {
     /// The same after the last of so many requests as the scenario wants, which was made now.
     pub(crate) fn load_ends_with(&self, now: Time) -> Option<Time> {
         let is_last =
-            !self.are_given && self.workload.requests.is_some_and(|most| self.made >= most);
+            !self.are_given && self.workload.requests.is_some_and(|most| self.used_up() >= most);
         is_last.then(|| now.checked_add(self.deadline())).flatten()
     }
 
@@ -773,7 +808,7 @@ impl Clients {
     pub(crate) fn is_exhausted(&self, now: Time) -> bool {
         let are_made = match self.are_given {
             true => self.callers.iter().all(|it| it.gone || it.operations.len() >= it.given.len()),
-            false => self.workload.requests.is_some_and(|most| self.made >= most),
+            false => self.workload.requests.is_some_and(|most| self.used_up() >= most),
         };
         now >= self.until || are_made || self.callers.iter().all(|caller| caller.gone)
     }

@@ -115,6 +115,7 @@ const MEASURED: &[Described] = &[
     Described::FAILED_CALLS,
     Described::BLOCK_INTERVAL,
     Described::FINALITY,
+    Described::ABANDONED_CALLS,
 ];
 
 /// The problem of the replicated log.

@@ -26,14 +26,26 @@ impl RateLimit {
         Duration::from_nanos(self.period().as_nanos() / self.calls as u64)
     }
 
-    /// Takes a call from a bucket that will be full at `full_at`, if it has one.
-    pub(super) fn admit(self, full_at: &mut Time, now: Time) -> bool {
-        let later = now.max(*full_at) + self.interval();
-        let has_room = later.since(now) <= self.period();
-        if has_room {
-            *full_at = later;
-        }
-        has_room
+    /// The calls or tokens that a full bucket holds.
+    pub const fn burst(self) -> u64 {
+        self.calls as u64
+    }
+
+    /// The time in which the bucket gains so many calls or tokens.
+    pub fn time_for(self, units: u64) -> Duration {
+        let nanos =
+            u128::from(self.period().as_nanos()) * u128::from(units) / u128::from(self.calls);
+        Duration::from_nanos(nanos.min(Duration::LONGEST.as_nanos().into()) as u64)
+    }
+
+    /// When a bucket that will be full at `full_at` is full again, if so many units are taken from it now.
+    pub(super) fn taking(self, units: u64, full_at: Time, now: Time) -> Time {
+        now.max(full_at) + self.time_for(units)
+    }
+
+    /// How long it takes until such a bucket has these units.
+    pub(super) fn wait_for(self, units: u64, full_at: Time, now: Time) -> Duration {
+        self.taking(units, full_at, now).since(now).saturating_sub(self.period())
     }
 }
 
@@ -61,7 +73,7 @@ impl fmt::Display for RateLimit {
 crate::text_notation!(
     RateLimit,
     "a rate limit, such as \"50/min\"",
-    "Calls in a second, a minute or an hour.",
+    "Calls or tokens in a second, a minute or an hour.",
     "^[0-9]+ */ *(s|min|h)$",
     &["50/min", "2/s"]
 );
@@ -90,8 +102,14 @@ mod tests {
     #[test]
     fn a_burst_is_followed_by_the_rate() {
         let (limit, mut bucket) = ("3/min".parse::<RateLimit>().unwrap(), Time::ZERO);
-        let admitted = [0, 0, 0, 0, 19, 20, 20]
-            .map(|at| limit.admit(&mut bucket, Time::ZERO + Duration::from_secs(at)));
+        let admitted = [0, 0, 0, 0, 19, 20, 20].map(|at| {
+            let now = Time::ZERO + Duration::from_secs(at);
+            let has_room = limit.wait_for(1, bucket, now).is_zero();
+            if has_room {
+                bucket = limit.taking(1, bucket, now);
+            }
+            has_room
+        });
         assert_eq!(admitted, [true, true, true, false, false, true, false]);
     }
 }

@@ -12,6 +12,10 @@ pub(super) struct Attempts {
     pending: Vec<Option<(Call, Time)>>,
     /// By client: since when its provider refuses it, or its agent is down.
     blocked_since: Vec<Option<Time>>,
+    /// The most attempts of one call.
+    most: u64,
+    /// By client: the attempts that the model completed, if it has given up on its call.
+    pub(super) given_up: Vec<Option<u64>>,
 }
 
 /// What an attempt means for the run.
@@ -24,12 +28,14 @@ pub(super) struct Progress {
 }
 
 impl Attempts {
-    pub(super) fn new(traffic: Traffic, clients: usize) -> Self {
-        Self { traffic, pending: vec![None; clients], blocked_since: vec![None; clients] }
+    pub(super) fn new(traffic: Traffic, clients: usize, most: u64) -> Self {
+        let (pending, blocked_since) = (vec![None; clients], vec![None; clients]);
+        Self { traffic, pending, blocked_since, most, given_up: vec![None; clients] }
     }
 
     pub(super) fn begin(&mut self, client: ClientId, call: Call, earliest: Time) {
         self.pending[client.0 as usize] = Some((call, earliest));
+        self.given_up[client.0 as usize] = None;
     }
 
     /// Makes the next attempt of a client; `None` if it has no unanswered call.
@@ -57,6 +63,10 @@ impl Attempts {
         let Attempt { ends, retry, is_refused } = self.traffic.attempt(&mut call, now);
         let since = &mut self.blocked_since[client];
         *since = is_refused.then(|| since.unwrap_or(ends));
+        if retry.is_some() && call.failures >= self.most {
+            self.given_up[client] = Some(call.failures - call.refusals);
+            return Some(Progress { due: ends.max(earliest), is_refused, stop });
+        }
         self.pending[client] = retry.map(|_| (call, earliest));
         Some(Progress { due: retry.unwrap_or(ends.max(earliest)), is_refused, stop })
     }

@@ -2,6 +2,7 @@
 
 use super::attempts::Attempts;
 use crate::interface::call_failures::{CallFailures, CallId, Failures};
+use crate::interface::call_time::CallTime;
 use crate::interface::model_calls::ModelCalls;
 use crate::interface::providers::{Providers, Traffic};
 use crate::values::id::ClientId;
@@ -15,10 +16,12 @@ pub(crate) struct Calls {
     /// `None` if no call depends on another, so that its whole time is known when it begins.
     attempts: Option<Box<Attempts>>,
     seed: u64,
-    /// By agent: its calls that succeeded. Only counted if some can fail.
+    /// By agent: its calls that have ended.
     made: SortedMap<usize, u64>,
     /// `None` if none can fail.
     pub(crate) failed: Option<u64>,
+    /// The calls that failed in all their attempts; `None` if agents never give up.
+    pub(crate) abandoned: Option<u64>,
     /// By client: the agent that makes its next request.
     turns: Vec<usize>,
     /// `None` where the scenario sets none.
@@ -45,9 +48,12 @@ impl Calls {
     ) -> Option<Self> {
         let providers = providers.in_effect(&failures);
         (settings.agents() > 0).then(|| Self {
-            failed: (failures.agents() > 0 || providers.apply()).then_some(0),
+            failed: (failures.can_fail() || providers.apply()).then_some(0),
+            abandoned: (failures.attempts() < u64::MAX).then_some(0),
             attempts: providers.apply().then(|| {
-                Box::new(Attempts::new(Traffic::new(providers, failures.clone(), seed), clients))
+                let traffic = Traffic::new(providers, failures.clone(), seed);
+                let traffic = traffic.with_tokens(settings.tokens.clone());
+                Box::new(Attempts::new(traffic, clients, failures.attempts()))
             }),
             failures,
             seed,
@@ -66,15 +72,17 @@ impl Calls {
         self.turns[client.0 as usize]
     }
 
-    /// How long the next call of a client takes.
+    /// How long the last attempt of the next call of a client takes.
     pub(super) fn thinking(&self, client: ClientId) -> Option<DurationRange> {
-        self.settings.time_of(self.agent(client))
+        let agent = self.agent(client);
+        self.settings.thinking_of(agent)?;
+        Some(self.make(agent, self.next_number(agent)).1)
     }
 
     /// The time that the next call of a client loses to attempts that fail.
     pub(super) fn time_of_failures(&self, client: ClientId) -> Duration {
         let agent = self.agent(client);
-        self.failures(agent, self.next_number(agent)).time
+        self.make(agent, self.next_number(agent)).0.time
     }
 
     /// Begins a call whose attempts are made one by one; `false` if calls are not made so.
@@ -82,7 +90,8 @@ impl Calls {
         let agent = self.agent(client);
         let number = self.next_number(agent);
         let Some(attempts) = &mut self.attempts else { return false };
-        let call = attempts.traffic.call(agent, number, self.settings.time_of(agent));
+        let thinking = self.settings.thinking_of(agent).cloned().unwrap_or(CallTime::INSTANT);
+        let call = attempts.traffic.call(agent, number, &thinking);
         attempts.begin(client, call, earliest_request);
         true
     }
@@ -99,9 +108,24 @@ impl Calls {
         self.made.get(&agent).copied().unwrap_or(0)
     }
 
-    fn failures(&self, agent: usize, number: u64) -> Failures {
-        self.failures
-            .before_success(CallId { seed: self.seed, agent, number }, self.settings.time_of(agent))
+    fn make(&self, agent: usize, number: u64) -> (Failures, DurationRange) {
+        let thinking = self.settings.thinking_of(agent).cloned().unwrap_or(CallTime::INSTANT);
+        let call = CallId { seed: self.seed, agent, number };
+        self.failures.make(call, &thinking, self.failures.attempts())
+    }
+
+    /// Charges the call of a client and returns `true`, if it has failed in all its attempts.
+    pub(super) fn abandon(&mut self, client: ClientId) -> bool {
+        let agent = self.agent(client);
+        let completed = match &mut self.attempts {
+            _ if self.abandoned.is_none() => None,
+            Some(attempts) => attempts.given_up[client.0 as usize].take(),
+            None => {
+                let (failures, _) = self.make(agent, self.next_number(agent));
+                failures.is_given_up.then_some(failures.count)
+            }
+        };
+        completed.map(|failed| self.pay(agent, failed, true)).is_some()
     }
 
     /// Charges the call that led to a request. To send the request again costs no call.
@@ -114,13 +138,16 @@ impl Calls {
 
     /// Charges the call of an agent that has this number, with its failed attempts.
     pub(crate) fn charge_call(&mut self, agent: usize, number: u64) {
-        let failed = self.failures(agent, number).count;
-        if let Some(count) = &mut self.failed {
-            *count += failed;
-            *self.made.entry(agent).or_default() += 1;
-        }
+        let (failures, _) = self.make(agent, number);
+        self.pay(agent, failures.count, failures.is_given_up);
+    }
 
-        let attempts = failed + 1;
+    fn pay(&mut self, agent: usize, failed: u64, is_given_up: bool) {
+        *self.made.entry(agent).or_default() += 1;
+        self.failed = self.failed.map(|count| count + failed);
+        self.abandoned = self.abandoned.map(|count| count + u64::from(is_given_up));
+
+        let attempts = failed + u64::from(!is_given_up);
         let tokens = self.tokens.zip(of_agent(&self.settings.tokens, agent));
         self.tokens = tokens.map(|(sum, each)| sum.saturating_add(each.saturating_mul(attempts)));
         let price = self.price.zip(of_agent(&self.settings.price, agent));
@@ -136,7 +163,7 @@ impl Calls {
         self.pass_turn(client);
     }
 
-    fn pass_turn(&mut self, client: ClientId) {
+    pub(super) fn pass_turn(&mut self, client: ClientId) {
         let (clients, agents) = (self.turns.len(), self.settings.agents());
         if clients < agents {
             let next = self.agent(client) + clients;

@@ -168,9 +168,9 @@ impl World<'_> {
             *tokens = tokens.saturating_add(spent);
         }
         let price = calls.and_then(|calls| calls.price).map_or(Measure::None, Measure::Value);
-        let failed = calls
-            .and_then(|calls| calls.failed)
-            .map_or(Measure::None, |count| Measure::Value(count as f64));
+        let [failed, abandoned] = calls
+            .map_or([None; 2], |calls| [calls.failed, calls.abandoned])
+            .map(|count| count.map_or(Measure::None, |count| Measure::Value(count as f64)));
         let reading = self.protocol.application().measure(self.ledger.traffic(), &end);
         // A gauge leaves out the kernel's own metrics, or leaves them empty. Some get their values when the run concludes.
         let mut measures = reading.measures.into_iter();
@@ -181,6 +181,7 @@ impl World<'_> {
         let others = [
             (Described::PRICE.metric, price),
             (Described::FAILED_CALLS.metric, failed),
+            (Described::ABANDONED_CALLS.metric, abandoned),
             (Described::BLOCK_INTERVAL.metric, interval),
             (Described::FINALITY.metric, finality),
         ];

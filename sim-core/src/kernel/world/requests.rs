@@ -41,6 +41,13 @@ impl World<'_> {
             }
             return;
         }
+        if self.clients.calls.is_some() && self.clients.drops_request(client) {
+            let without_call = self.pause_without_call(client, None);
+            if let Some(next) = self.clients.due_after_drop(client, self.now, without_call) {
+                self.later(next, Occurrence::Due { client });
+            }
+            return;
+        }
         let agent = self.clients.calls.as_ref().map(|calls| calls.agent(client));
         let Some((op, next)) = self.clients.ask(client, self.now) else { return };
         if let Some(agent) = agent {

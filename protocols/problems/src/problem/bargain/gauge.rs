@@ -64,6 +64,7 @@ const ALL: &[Described] = &[
     ),
     Described::PRICE,
     Described::FAILED_CALLS,
+    Described::ABANDONED_CALLS,
 ];
 
 /// The metrics.

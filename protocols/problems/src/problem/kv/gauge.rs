@@ -35,6 +35,7 @@ pub(super) const ALL: &[Described] = &[
     Described::VOTERS_LEFT,
     Described::VOTERS,
     Described::FAILED_CALLS,
+    Described::ABANDONED_CALLS,
     step::METRICS[0],
     step::METRICS[1],
     step::METRICS[2],

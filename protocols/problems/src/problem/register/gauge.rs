@@ -45,7 +45,7 @@ macro_rules! metrics {
             steady::FULL_BATCHES, Described::CLIENT_OUTAGE, Described::AVAILABILITY,
             Described::OUTAGE_SHARE, Described::OUTAGE_READS, Described::OUTAGE_WRITES,
             Described::VOTERS_LEFT, Described::VOTERS,
-            Described::FAILED_CALLS, step::METRICS[0], step::METRICS[1], step::METRICS[2],
+            Described::FAILED_CALLS, Described::ABANDONED_CALLS, step::METRICS[0], step::METRICS[1], step::METRICS[2],
             step::METRICS[3], step::METRICS[4]]
     };
 }

@@ -75,6 +75,7 @@ const ALL: &[Described] = &[
     ),
     Described::PRICE,
     Described::FAILED_CALLS,
+    Described::ABANDONED_CALLS,
     step::METRICS[0],
     step::METRICS[1],
     step::METRICS[2],

@@ -125,6 +125,7 @@ const ALL: &[Described] = &[
     MESSAGES_PER_NODE,
     Described::PRICE,
     Described::FAILED_CALLS,
+    Described::ABANDONED_CALLS,
 ];
 
 /// The metrics.
