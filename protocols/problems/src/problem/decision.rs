@@ -12,6 +12,8 @@ mod opinion;
 mod agents;
 mod deviants;
 mod answers;
+mod turns;
+mod patterns;
 mod panel;
 mod calls;
 mod gauge;
@@ -25,6 +27,9 @@ pub use commander::COMMANDER;
 pub use deviants::Deviants;
 pub use gauge::OPTION_INDEX;
 pub use opinion::{Opinion, RANKED_MAX, WORTH_MAX};
+pub use panel::PASSING;
+pub use patterns::AnswerPatterns;
+pub use turns::{Progress, progress};
 
 use std::borrow::Cow;
 use std::fmt;
@@ -254,6 +259,12 @@ impl Load {
 /// The metric that tells which option was decided.
 pub const DECIDED_OPTION: &str = "decided_option_index";
 
+/// The metric of the bad changes that pass.
+pub const FALSE_APPROVAL: &str = "false_approval_ratio";
+
+/// The metric of the good changes that are refused.
+pub const FALSE_REJECTION: &str = "false_rejection_ratio";
+
 const TOKENS: Column = Column::occasional("tokens", "tokens_count").as_mean();
 const PRICE: Column = Column::occasional("cost", "price_units").as_mean();
 
@@ -283,6 +294,19 @@ const WITH_TRUTH: &[Column] = &[
     Column::occasional("best agent alone", "best_agent_right_ratio"),
     TOKENS,
     PRICE,
+];
+
+/// The columns where a change passes or is refused. The two errors have different costs, which `wrong` averages away.
+const WITH_CHANGES: &[Column] = &[
+    WITH_TRUTH[0],
+    WITH_TRUTH[1],
+    WITH_TRUTH[2],
+    WITH_TRUTH[3],
+    WITH_TRUTH[4],
+    TOKENS,
+    PRICE,
+    Column::occasional("bad passed", FALSE_APPROVAL),
+    Column::occasional("good refused", FALSE_REJECTION),
 ];
 
 /// A client that asks for what its agent says, again and again.
@@ -398,7 +422,7 @@ impl Problem for Decision {
         let drawn = extra.drawn(load, cluster, key, extras.seed());
         let mut drawn = drawn.map_or(Cow::Borrowed(load), Cow::Owned);
 
-        let calls = calls::Calls::of(cluster, extras);
+        let calls = calls::Calls::in_run(&drawn, cluster, extras);
         let first = if calls.are_plain() { Vec::new() } else { calls.of_round(0, None) };
         for (node, call) in first.into_iter().enumerate() {
             if !call.is_answered {
@@ -410,7 +434,7 @@ impl Problem for Decision {
         }
 
         let mut liars = extra.misleading;
-        liars.retain(|liar| calls.asked_after(*liar).is_some());
+        liars.retain(|liar| calls.may_ask(*liar));
         if !liars.is_empty() {
             drawn
                 .to_mut()
@@ -425,10 +449,14 @@ impl Problem for Decision {
         calls::Calls::of(cluster, extras).times()
     }
 
+    fn thinking_with(load: &Load, cluster: Cluster, extras: &Extras) -> Vec<DurationRange> {
+        calls::Calls::in_run(load, cluster, extras).times()
+    }
+
     fn columns(load: &Load, extras: &Extras) -> &'static [Column] {
         let extra: ExtraLoad = extras.settings();
         if extra.has_truth(load) {
-            WITH_TRUTH
+            if extra.passing(load).is_some() { WITH_CHANGES } else { WITH_TRUTH }
         } else if extra.has_calls() {
             WITH_CALLS
         } else {
@@ -443,7 +471,7 @@ impl Problem for Decision {
 
     fn gauge_with(load: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
         let mut panel = extras.settings::<ExtraLoad>().panel(load, cluster, extras.seed());
-        panel.calls = calls::Calls::of(cluster, extras);
+        panel.calls = calls::Calls::in_run(load, cluster, extras);
         Some(Box::new(gauge::Worth::of(load, extras.edition(), panel)))
     }
 

@@ -158,6 +158,11 @@ pub(super) struct ExtraConfig {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<NameOrNumber>", extend("x-drawn" = false))]
     pub(super) approval: Option<u8>,
+    /// Agents whose ballots break a tie under the rule `plurality`: it goes to the first of them that has voted for one of
+    /// the leading options.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "rule=plurality"))]
+    pub(super) ties_to: Vec<NodeId>,
 }
 
 /// A scenario may name an option, and stores its place among the options.

@@ -49,6 +49,7 @@ use sim_core::report::Section;
 use crate::algorithms::election::{Kind, OPTIONS_MAX};
 use crate::dissemination::bracha::Step;
 use crate::problem::decision::{AGREEMENT, Choice, Conclusion, Decision, INTEGRITY, Load, Propose};
+use crate::problem::decision::{Progress, progress};
 pub use crate::renamed::voting::*;
 use crate::support::awaited::answer_all;
 use config::{ExtraConfig, Needs};
@@ -99,6 +100,8 @@ enum Basis {
     Announcement,
     /// An earlier life wrote it down.
     Disk,
+    /// The count was tied, and the ballot of this agent decided.
+    CastingVote(NodeId),
 }
 
 impl Settled {
@@ -163,7 +166,7 @@ impl Protocol for Voting {
     ];
     const HAS_COMMIT_MARKERS: bool = true;
     const EXTRA_KEYS: Option<ExtraKeys> =
-        Some(ExtraKeys::of::<ExtraConfig>(&["deadline", "roster", "approval"]));
+        Some(ExtraKeys::of::<ExtraConfig>(&["deadline", "roster", "approval", "ties_to"]));
     type Problem = Decision;
     type Config = Config;
     type Message = Message;
@@ -188,10 +191,24 @@ impl Protocol for Voting {
     }
 
     fn config_errors_with(config: &Config, cluster: Cluster, extras: &Extras) -> Vec<ConfigError> {
-        match extras.settings::<ExtraConfig>().approval {
+        let extra: ExtraConfig = extras.settings();
+        let mut errors = match extra.approval {
             Some(_) => config.errors_with_approval(cluster),
             None => config.config_errors(cluster),
-        }
+        };
+
+        let stray = extra.ties_to.iter().find(|node| !cluster.contains(**node));
+        let reason = match stray {
+            Some(stray) => {
+                format!("ties_to names {stray}, but there are only {} agents", cluster.n)
+            }
+            None if !extra.ties_to.is_empty() && config.rule != Some(Kind::Plurality) => {
+                "ties_to needs rule = \"plurality\"".to_owned()
+            }
+            None => return errors,
+        };
+        errors.push(ConfigError { path: "ties_to".to_owned(), reason, runnable: false });
+        errors
     }
 
     fn load_error(config: &Config, load: &Load) -> Option<(&'static str, String)> {
@@ -206,9 +223,10 @@ impl Protocol for Voting {
         let mut agent = Self {
             ballot: None,
             abstains: false,
-            needs: ctx
-                .config()
-                .needs_with(ctx.extras().settings::<ExtraConfig>().approval, ctx.cluster()),
+            needs: ctx.config().needs_with(
+                ctx.extras().get::<ExtraConfig>().and_then(|it| it.approval),
+                ctx.cluster(),
+            ),
             tally: Tally::new(ctx.mutant("N06")),
             heard: SortedMap::new(),
             broadcasts: Broadcasts::default(),
@@ -398,7 +416,7 @@ impl Voting {
 
     /// When the collector counts what has arrived. Agents that all count would disagree about that.
     fn deadline(ctx: &Context<'_, Self>) -> Option<Duration> {
-        let deadline = ctx.extras().settings::<ExtraConfig>().deadline;
+        let deadline = ctx.extras().get::<ExtraConfig>()?.deadline;
         deadline.filter(|_| ctx.config().form == Form::Collector)
     }
 
@@ -470,6 +488,14 @@ impl Voting {
     /// Ends the vote if the rule finds the same whatever becomes of the ballots that are out;
     /// `latest` is the vote just counted.
     fn settle(&mut self, latest: Vote, ctx: &mut Context<'_, Self>) {
+        match self.progress(ctx) {
+            Some(Progress::Open) => return,
+            Some(Progress::Settled) => {
+                return self.conclude(self.among_received(ctx), Basis::Deadline, ctx);
+            }
+            _ => {}
+        }
+
         let is_all = self.tally.ballots() == ctx.cluster().n;
         let standing = self.tally.standing(ctx.config(), ctx.cluster());
         let Some(standing) = standing.filter(|standing| standing.is_settled) else {
@@ -494,6 +520,22 @@ impl Voting {
             ctx.announce(EARLY_FINALISATION.reached());
         }
         self.conclude(decided, Basis::Count, ctx);
+    }
+
+    /// How far a vote that asks groups in turn has come. Only an agent that counts for all can end it by that.
+    fn progress(&self, ctx: &Context<'_, Self>) -> Option<Progress> {
+        Self::deadline(ctx)?;
+        let ballots = self.heard.iter().map(|(voter, vote)| (*voter, vote.top()));
+        progress(ctx.extras(), &Vec::from_iter(ballots), ctx.elapsed().since(Time::ZERO))
+    }
+
+    /// The agent whose ballot breaks a tie among the ballots that are in, and its choice.
+    fn casting_vote(&self, ctx: &Context<'_, Self>) -> Option<(NodeId, Choice)> {
+        let agents =
+            &ctx.extras().get::<ExtraConfig>().filter(|it| !it.ties_to.is_empty())?.ties_to;
+        let winners = self.tally.standing(ctx.config(), ctx.cluster())?.winners;
+        let mut choices = agents.iter().filter_map(|it| Some((*it, self.heard.get(it)?.top()?)));
+        choices.find(|(_, choice)| winners.len() > 1 && winners.contains(choice.index()))
     }
 
     /// Ends the vote if a choice has its quorum, or all ballots are in; `latest` is the choice just
@@ -522,6 +564,13 @@ impl Voting {
 
     /// Writes the outcome down, tells it to all who wait here, and, as collector, to everybody.
     fn conclude(&mut self, decided: Option<Choice>, basis: Basis, ctx: &mut Context<'_, Self>) {
+        let is_final_count = basis == Basis::Deadline
+            || basis == Basis::Count && self.tally.ballots() == ctx.cluster().n;
+        let (decided, basis) = match is_final_count.then(|| self.casting_vote(ctx)).flatten() {
+            Some((agent, choice)) => (Some(choice), Basis::CastingVote(agent)),
+            None => (decided, basis),
+        };
+
         let outcome = Settled { decided, basis };
         self.outcome = Some(outcome);
         ctx.cancel_timer(Timer::GiveUp);

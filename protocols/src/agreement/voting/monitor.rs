@@ -147,6 +147,14 @@ impl Invariants {
                 self.protest(state, choice, self.config.electorate == Electorate::Reachable)
             }),
             Basis::Deadline => decided.and_then(|choice| self.protest(state, choice, true)),
+            Basis::CastingVote(agent) => decided.and_then(|choice| {
+                let standing = state.tally.standing(&self.config, self.cluster);
+                let is_leading = standing.is_some_and(|it| it.winners.contains(choice.index()));
+                let has_voted = state.heard.get(&agent).and_then(|it| it.top()) == Some(choice);
+                (!is_leading || !has_voted).then(|| {
+                    format!("broke a tie for {choice}, which does not lead or is not the choice of {agent}")
+                })
+            }),
             Basis::Announcement => self
                 .config
                 .counts(node)

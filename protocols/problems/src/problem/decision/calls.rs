@@ -3,13 +3,16 @@
 //! They follow from the settings and the seed alone, so the agent that waits for a call and the gauge that charges for it
 //! agree without sharing any state.
 
-use sim_core::call_failures::{CallFailures, CallId, Failures};
+use sim_core::call_failures::{CallFailures, CallId};
+use sim_core::call_time::CallTime;
 use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId};
-use sim_core::providers::{CallResult, Providers, Traffic};
+use sim_core::providers::{Providers, Traffic};
 use sim_core::time::{Duration, DurationRange, Time};
 
 use super::panel::ExtraLoad;
+use super::turns::{Turn, are_groups, has_lead};
+use super::{Choice, Load};
 
 const INSTANT: DurationRange = DurationRange::exactly(Duration::ZERO);
 
@@ -19,6 +22,8 @@ const ATTEMPTS_OF_LATER_ROUNDS: u64 = 100;
 /// One call of one agent.
 #[derive(Clone, Copy)]
 pub(super) struct Call {
+    /// From the start of its round until the agent is asked.
+    pub(super) delay: Duration,
     /// From the start of its round until the agent has an answer, or gives up.
     pub(super) time: DurationRange,
     pub(super) is_answered: bool,
@@ -29,23 +34,8 @@ pub(super) struct Call {
 
 impl Call {
     /// That of an agent which is not asked.
-    const NONE: Self = Self { time: INSTANT, is_answered: false, paid: 0, failed: 0 };
-
-    fn after(delay: Duration, failures: Failures, thinking: DurationRange) -> Self {
-        let is_answered = !failures.is_given_up;
-        let (before, last) =
-            (delay.saturating_add(failures.time), if is_answered { thinking } else { INSTANT });
-        let time = DurationRange {
-            min: last.min.saturating_add(before),
-            max: last.max.saturating_add(before),
-        };
-        Self {
-            time,
-            is_answered,
-            paid: failures.count + u64::from(is_answered),
-            failed: failures.count,
-        }
-    }
+    const NONE: Self =
+        Self { delay: Duration::ZERO, time: INSTANT, is_answered: false, paid: 0, failed: 0 };
 }
 
 /// The calls of one run.
@@ -56,28 +46,53 @@ pub(super) struct Calls {
     seed: u64,
     agents: u32,
     /// By node: the time of one attempt that succeeds; empty if calls take no time.
-    thinking: Vec<DurationRange>,
-    /// The agents that are asked one after the other, and the time between them; empty if all are asked at once.
-    turns: (Vec<NodeId>, Duration),
+    thinking: Vec<CallTime>,
+    /// By node: the tokens of a call; empty unless a provider limits them.
+    tokens: Vec<u64>,
+    /// The agents that are asked, and the longest time between their turns; empty if all are asked at once.
+    turns: (Vec<Turn>, Option<Duration>),
+    /// By node: what it answers; empty unless that decides who is asked.
+    answers: Vec<Option<Choice>>,
 }
 
 impl Calls {
     pub(super) fn of(cluster: Cluster, extras: &Extras) -> Self {
-        let extra: ExtraLoad = extras.settings();
         let (failures, providers): (CallFailures, Providers) =
             (extras.settings(), extras.settings());
-        Self {
+        let mut calls = Self {
             providers: providers.in_effect(&failures),
             failures,
             seed: extras.seed(),
             agents: cluster.n,
-            thinking: extra.thinking(cluster, extras.seed()),
-            turns: (extra.ask, extra.ask_next_after.unwrap_or_default()),
+            ..Self::default()
+        };
+        if let Some(extra) = extras.get::<ExtraLoad>() {
+            calls.thinking = extra.thinking(cluster, extras.seed());
+            calls.turns = (extra.ask.clone(), extra.ask_next_after);
+            if calls.providers.has_limits() {
+                calls.tokens = extra.tokens(cluster, extras.seed());
+            }
         }
+        calls
+    }
+
+    /// The same in a run with this load.
+    pub(super) fn in_run(load: &Load, cluster: Cluster, extras: &Extras) -> Self {
+        let mut calls = Self::of(cluster, extras);
+        if are_groups(&calls.turns.0) {
+            let says = |node: NodeId| match &load.case {
+                Some(case) => Some(case.agents[node.index()].says)
+                    .filter(|it| !it.abstains())
+                    .map(|it| it.favourite()),
+                None => Some(load.opinion(node)),
+            };
+            calls.answers = cluster.nodes().map(says).collect();
+        }
+        calls
     }
 
     pub(super) fn can_fail(&self) -> bool {
-        self.failures.agents() > 0 || self.providers.apply()
+        self.failures.can_fail() || self.providers.apply()
     }
 
     /// Whether each agent has its opinion after one attempt.
@@ -85,14 +100,10 @@ impl Calls {
         !self.can_fail() && self.turns.0.is_empty()
     }
 
-    /// How long after the question an agent is asked; `None` if it never is.
-    pub(super) fn asked_after(&self, node: NodeId) -> Option<Duration> {
-        let (order, pause) = &self.turns;
-        let turn = if order.is_empty() { 0 } else { order.iter().position(|it| *it == node)? };
-        Some(
-            Duration::from_nanos(pause.as_nanos().saturating_mul(turn as u64))
-                .min(Duration::LONGEST),
-        )
+    /// Whether an agent is asked, at least if the others do not settle the question.
+    pub(super) fn may_ask(&self, node: NodeId) -> bool {
+        let (turns, _) = &self.turns;
+        turns.is_empty() || turns.iter().any(|turn| turn.agents().contains(&node))
     }
 
     /// By node: the time until it has an opinion, or gives up; empty if calls take no time.
@@ -103,69 +114,147 @@ impl Calls {
         self.of_round(0, None).iter().map(|call| call.time).collect()
     }
 
-    /// The delay and the thinking time of an agent's call after so many rounds.
-    fn plan(&self, node: NodeId, rounds: u64) -> Option<(Duration, DurationRange)> {
-        let delay = self.asked_after(node)?;
-        let thinking = self.thinking.get(node.index()).copied().unwrap_or(INSTANT);
-        Some((if rounds == 0 { delay } else { Duration::ZERO }, thinking))
+    /// Whether an agent gets an answer if it is the only one that is asked, and its provider is up.
+    pub(super) fn answers_alone(&self, node: NodeId) -> bool {
+        // A full bucket admits the first attempt, but may refuse the retries.
+        let mut providers = self.providers.clone();
+        providers.provider_down = None;
+        let mut traffic = providers.apply().then(|| self.traffic(providers));
+
+        let mut calls = vec![Call::NONE; self.agents as usize];
+        self.ask(&[node], (0, Time::ZERO, Duration::ZERO), traffic.as_mut(), &mut calls);
+        calls[node.index()].is_answered
+    }
+
+    fn traffic(&self, providers: Providers) -> Traffic {
+        Traffic::new(providers, self.failures.clone(), self.seed).with_tokens(self.tokens.clone())
+    }
+
+    fn thinking(&self, node: NodeId) -> CallTime {
+        self.thinking.get(node.index()).cloned().unwrap_or(CallTime::INSTANT)
     }
 
     /// By node: its call after so many rounds. Unless its `start` is given, a round begins when the one before has all
     /// its answers.
     pub(super) fn of_round(&self, rounds: u64, start: Option<Time>) -> Vec<Call> {
-        let nodes = || (0..self.agents).map(NodeId);
         if !self.providers.apply() {
-            return nodes().map(|node| self.independent(node, rounds)).collect();
+            return self.round(rounds, Time::ZERO, None);
         }
 
         // The earlier rounds have used up a part of the rate limits.
-        let mut traffic = Traffic::new(self.providers.clone(), self.failures.clone(), self.seed);
-        let (mut begins, mut results) = (Time::ZERO, Vec::<CallResult>::new());
+        let mut traffic = self.traffic(self.providers.clone());
+        let (mut begins, mut calls) = (Time::ZERO, Vec::<Call>::new());
         for number in 0..=rounds {
-            let answers = results.iter().filter(|it| it.is_answered).map(|it| it.ends);
-            begins = start.filter(|_| number == rounds).unwrap_or(answers.fold(begins, Time::max));
-
-            let plan = |node| self.plan(node, number).map(|(delay, time)| (begins + delay, time));
-            let attempts = if number == 0 {
-                self.failures.attempts_of_voter()
-            } else {
-                ATTEMPTS_OF_LATER_ROUNDS
-            };
-            results = traffic.round(number, &Vec::from_iter(nodes().map(plan)), attempts);
-        }
-
-        let mut calls = Vec::new();
-        for result in results {
-            calls.push(Call {
-                time: DurationRange::exactly(result.ends.max(begins).since(begins)),
-                is_answered: result.is_answered,
-                paid: result.failed - result.refused + u64::from(result.is_answered),
-                failed: result.failed,
-            });
+            let answers = calls.iter().filter(|it| it.is_answered).map(|it| it.time.max);
+            let answered = begins + answers.max().unwrap_or_default();
+            begins = start.filter(|_| number == rounds).unwrap_or(answered);
+            calls = self.round(number, begins, Some(&mut traffic));
         }
         calls
     }
 
-    /// A call that depends on no other.
-    fn independent(&self, node: NodeId, rounds: u64) -> Call {
-        let Some((delay, thinking)) = self.plan(node, rounds) else { return Call::NONE };
-        let call = CallId { seed: self.seed, agent: node.index(), number: rounds };
-        let failures = if rounds == 0 {
-            self.failures.before_opinion(call, Some(thinking))
-        } else {
-            self.failures.before_success(call, Some(thinking))
+    /// By node: its call in one round. Only the first round has turns.
+    fn round(&self, number: u64, begins: Time, mut traffic: Option<&mut Traffic>) -> Vec<Call> {
+        let (turns, pause) = &self.turns;
+        let mut calls = vec![Call::NONE; self.agents as usize];
+        if turns.is_empty() || number > 0 || pause.is_none() && !are_groups(turns) {
+            let asked = Vec::from_iter((0..self.agents).map(NodeId).filter(|it| self.may_ask(*it)));
+            self.ask(&asked, (number, begins, Duration::ZERO), traffic, &mut calls);
+            return calls;
+        }
+
+        let mut delay = Duration::ZERO;
+        for turn in turns {
+            self.ask(turn.agents(), (0, begins, delay), traffic.as_deref_mut(), &mut calls);
+            let times = turn.agents().iter().map(|agent| calls[agent.index()].time.max);
+            let ended = times.max().unwrap_or(delay);
+
+            // Whoever asks learns at once of a refusal or a disagreement, but of a crash only from its timeout.
+            let timeout = delay.saturating_add(pause.unwrap_or(Duration::LONGEST));
+            delay = if self.escalates(turn, &calls, ended) { ended.min(timeout) } else { timeout };
+            delay = delay.min(Duration::LONGEST);
+        }
+        calls
+    }
+
+    /// Whether the calls that have `ended` with a turn leave the question open.
+    fn escalates(&self, turn: &Turn, calls: &[Call], ended: Duration) -> bool {
+        let (turns, _) = &self.turns;
+        if !are_groups(turns) {
+            return !calls[turn.agents()[0].index()].is_answered;
+        }
+        let arrived = calls.iter().zip(&self.answers);
+        let arrived = arrived.filter(|(call, _)| call.is_answered && call.time.max <= ended);
+        !has_lead(turns, arrived.filter_map(|(_, answer)| *answer))
+    }
+
+    /// Makes the calls of some agents in the round with this number, a `delay` after it `begins`.
+    fn ask(
+        &self,
+        agents: &[NodeId],
+        (number, begins, delay): (u64, Time, Duration),
+        traffic: Option<&mut Traffic>,
+        calls: &mut [Call],
+    ) {
+        let Some(traffic) = traffic else {
+            for agent in agents {
+                calls[agent.index()] = self.independent(*agent, number, delay);
+            }
+            return;
         };
-        Call::after(delay, failures, thinking)
+
+        let mut plans = vec![None; calls.len()];
+        for agent in agents {
+            plans[agent.index()] = Some((begins + delay, self.thinking(*agent)));
+        }
+        let attempts =
+            if number == 0 { self.failures.attempts_of_voter() } else { ATTEMPTS_OF_LATER_ROUNDS };
+        let results = traffic.round_of(number, &plans, attempts);
+        for agent in agents {
+            let result = results[agent.index()];
+            calls[agent.index()] = Call {
+                delay,
+                time: DurationRange::exactly(result.ends.max(begins).since(begins)),
+                is_answered: result.is_answered,
+                paid: result.failed - result.refused + u64::from(result.is_answered),
+                failed: result.failed,
+            };
+        }
+    }
+
+    /// A call that depends on no other.
+    fn independent(&self, node: NodeId, number: u64, delay: Duration) -> Call {
+        let (call, thinking) =
+            (CallId { seed: self.seed, agent: node.index(), number }, self.thinking(node));
+        let attempts = if number == 0 { self.failures.attempts_of_voter() } else { u64::MAX };
+        let (failures, last) = if are_groups(&self.turns.0) {
+            // The next group begins when this call ends, so its time must be known.
+            let (failures, last) = self.failures.make_exactly(call, &thinking, attempts);
+            (failures, DurationRange::exactly(last))
+        } else {
+            self.failures.make(call, &thinking, attempts)
+        };
+
+        let (is_answered, before) = (!failures.is_given_up, delay.saturating_add(failures.time));
+        let [min, max] = [last.min, last.max].map(|it| it.saturating_add(before));
+        Call {
+            delay,
+            time: DurationRange { min, max },
+            is_answered,
+            paid: failures.count + u64::from(is_answered),
+            failed: failures.count,
+        }
     }
 
     fn time_of(&self, node: NodeId, round: u64, start: Option<Time>) -> Option<DurationRange> {
         self.thinking.get(node.index())?;
         let rounds = round.saturating_sub(1);
-        if !self.providers.apply() {
-            return Some(self.independent(node, rounds).time);
+        if !self.providers.apply() && self.turns.0.is_empty() {
+            return Some(self.independent(node, rounds, Duration::ZERO).time);
         }
         let call = self.of_round(rounds, start)[node.index()];
-        Some(if call.is_answered { call.time } else { DurationRange::exactly(Duration::LONGEST) })
+        let never_ends = self.providers.apply() && !call.is_answered;
+        Some(if never_ends { DurationRange::exactly(Duration::LONGEST) } else { call.time })
     }
 }
 

@@ -103,10 +103,34 @@ const ALL: &[Described] = &[
         "best_agent_right_ratio",
         More,
         "right answers of the best agent",
-        "1 if the honest agent with the highest competence, or the most right answers in `answers`, was right, else 0",
+        "1 if the honest agent with the highest competence, or the most right answers in `answers`, is right when it is asked alone and without faults, else 0",
     ),
     Described::PRICE,
     Described::FAILED_CALLS,
+    amount(
+        super::FALSE_APPROVAL,
+        Less,
+        "bad changes that pass",
+        "1 if a bad change passed at any correct agent or by default, else 0; empty if the change was good",
+    ),
+    amount(
+        super::FALSE_REJECTION,
+        Less,
+        "good changes that are refused",
+        "1 if a good change was rejected at any correct agent or stayed undecided, else 0; empty if the change was bad",
+    ),
+    amount(
+        "best_agent_false_approval_ratio",
+        Less,
+        "bad changes that the best agent passes",
+        "the same as `false_approval_ratio` for the best agent alone",
+    ),
+    amount(
+        "best_agent_false_rejection_ratio",
+        Less,
+        "good changes that the best agent refuses",
+        "the same as `false_rejection_ratio` for the best agent alone",
+    ),
 ];
 
 /// The metrics.
@@ -182,10 +206,29 @@ impl Worth {
 
     /// The number of the option that was decided, or that holds by default.
     fn outcome(&self) -> Option<u32> {
-        let number = |choice: Choice| {
-            self.panel.options.get(choice.index()).copied().unwrap_or(choice.index() as u32)
+        self.decisions().next().map(|choice| self.number(choice)).or(self.panel.default)
+    }
+
+    fn number(&self, choice: Choice) -> u32 {
+        self.panel.options.get(choice.index()).copied().unwrap_or(choice.index() as u32)
+    }
+
+    /// What the best agent answers if nobody else is asked; `None` if there is no best one.
+    fn baseline(&self) -> Option<[Option<u32>; 1]> {
+        let (node, thinks) = self.panel.best?;
+        let calls = &self.panel.calls;
+        Some([thinks.filter(|_| !calls.can_fail() || calls.answers_alone(node))])
+    }
+
+    /// Whether a bad change passes and whether a good one is refused, if agents end with these options. Only one of them
+    /// applies to a run.
+    fn errors(&self, outcomes: &[Option<u32>]) -> [Option<f64>; 2] {
+        let Some((truth, passing)) = self.panel.truth.zip(self.panel.passing) else {
+            return [None; 2];
         };
-        self.decisions().next().map(number).or(self.panel.default)
+        let is_good = truth == passing;
+        let is_error = outcomes.iter().any(|it| (*it == Some(passing)) != is_good);
+        [!is_good, is_good].map(|applies| applies.then_some(f64::from(is_error)))
     }
 
     /// The choice that holds by default.
@@ -219,7 +262,7 @@ impl Worth {
         for round in BTreeSet::from_iter(later.chain([1])) {
             for (node, call) in (0..).map(NodeId).zip(calls.of_round(round - 1, None)) {
                 let is_made = if round == 1 {
-                    decided.is_none_or(|time| calls.asked_after(node) <= Some(time))
+                    decided.is_none_or(|time| call.delay <= time)
                 } else {
                     self.rounds.get(&node).is_some_and(|rounds| rounds.contains(&round))
                 };
@@ -236,18 +279,25 @@ impl Worth {
     }
 
     /// The metrics that came with the fourth edition, from the decided option on.
-    fn of_outcome(&self) -> [Option<f64>; 6] {
+    fn of_outcome(&self) -> [Option<f64>; 10] {
         let share = |hit: bool| if hit { 1.0 } else { 0.0 };
         let (first, (paid, failed)) = (self.decision_time(), self.attempts());
-        let best = self.panel.best.and_then(|node| self.case.agents.get(node.index()));
+        let baseline = self.baseline();
+        let others = self.decisions().skip(1).map(|choice| Some(self.number(choice)));
+        let of_team = self.errors(&Vec::from_iter([self.outcome()].into_iter().chain(others)));
+        let of_best = baseline.map_or([None; 2], |outcome| self.errors(&outcome));
         let prices = self.panel.prices.iter().zip(paid).map(|(price, calls)| price * calls as f64);
         [
             self.outcome().map(f64::from),
             Some(share(first.is_none())),
             first.map(Duration::as_millis_f64),
-            best.zip(self.case.truth).map(|(agent, truth)| share(agent.opinion() == Some(truth))),
+            baseline.zip(self.panel.truth).map(|([says], truth)| share(says == Some(truth))),
             prices.reduce(|sum, price| sum + price),
             self.panel.calls.can_fail().then_some(failed as f64),
+            of_team[0],
+            of_team[1],
+            of_best[0],
+            of_best[1],
         ]
     }
 
@@ -447,9 +497,9 @@ mod tests {
         assert!(gauge.points().is_empty(), "no option has a stated worth");
         let measures = gauge.measures();
         assert_eq!(
-            measures.len() + 6,
+            measures.len() + 10,
             METRICS.len(),
-            "all but the outcome, its time, its price and its failed calls"
+            "all but the outcome, its time, its price, its failed calls and its errors"
         );
         let value = |measure| if let Measure::Value(value) = measure { Some(value) } else { None };
         measures.into_iter().map(value).collect()

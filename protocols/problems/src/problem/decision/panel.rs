@@ -5,12 +5,15 @@ use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::call_time::CallTime;
 use sim_core::id::{Cluster, NodeId};
-use sim_core::rng::Key;
+use sim_core::rng::{Key, Random as _, Ratio};
 use sim_core::time::{Duration, DurationRange};
 
 use super::agents::{Given, by_node};
+use super::turns::Turn;
 use super::{AgentBehavior, AnswerTable, Answers, Case, Choice, Load, Opinion, THEN, WORTH_MAX};
+use crate::algorithms::election::OPTIONS_MAX;
 
 /// The keys of `[workload]` that came after [`Load`] was released.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -38,7 +41,7 @@ pub(super) struct ExtraLoad {
     /// Time that each agent takes to answer, by node or in the order of `answers`; a list that is too short
     /// starts over.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    thinking: Vec<DurationRange>,
+    thinking: Vec<CallTime>,
     /// Tokens of one model call of each agent, by node or in the order of `answers`; a list that is too short
     /// starts over.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -53,15 +56,32 @@ pub(super) struct ExtraLoad {
     #[schemars(extend("x-drawn" = false))]
     pub(super) misleading: Vec<NodeId>,
     /// Agents that are asked one after the other, for as long as nothing is decided. The others abstain and cost nothing.
-    /// By default all are asked at once.
+    /// By default all are asked at once. With lists such as `[["n1", "n2"], ["n0"]]`, groups are asked until one answer
+    /// leads by as many as the first group has agents.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false))]
-    pub(super) ask: Vec<NodeId>,
-    /// Time after which the next of these agents is asked; default: at once.
+    pub(super) ask: Vec<Turn>,
+    /// Time after which the next of these agents is asked, unless a failed call brings that forward; default: at once, and
+    /// for groups after the slowest call.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "ask"))]
     pub(super) ask_next_after: Option<Duration>,
+    /// Option that lets a change pass; by default the one that is called "approve", "accept", "merge" or "on". A change is good
+    /// if this option is the correct one, and bad otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    passing: Option<String>,
+    /// Share of the changes that are bad; by default each option is correct equally often.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    bad_changes: Option<Ratio>,
 }
+
+/// The usual names of the option that lets a change pass.
+pub const PASSING: [&str; 4] = ["approve", "accept", "merge", "on"];
+
+/// The member of the load's random family that decides whether a change is bad.
+const OF_CHANGE: u64 = u64::MAX - 1;
 
 /// How much less a grade is worth to an agent for each step away from its own.
 const GRADE_STEP: u8 = 6;
@@ -90,8 +110,10 @@ pub(super) struct Panel {
     /// The number of the correct option, and of that which holds if no agent decides.
     pub(super) truth: Option<u32>,
     pub(super) default: Option<u32>,
-    /// The agent that is most often right on its own.
-    pub(super) best: Option<NodeId>,
+    /// The number of the option that lets a change pass.
+    pub(super) passing: Option<u32>,
+    /// The agent that is most often right on its own, and the number of the option that it thinks right.
+    pub(super) best: Option<(NodeId, Option<u32>)>,
     /// By node: what one call costs; empty where nobody counts.
     pub(super) tokens: Vec<u64>,
     pub(super) prices: Vec<f64>,
@@ -99,9 +121,9 @@ pub(super) struct Panel {
 }
 
 /// The entry of each node in a list that starts over. With recorded answers it is a list by their agents.
-fn repeated<T: Copy>(list: &[T], cluster: Cluster, question: Option<&Question<'_>>) -> Vec<T> {
+fn repeated<T: Clone>(list: &[T], cluster: Cluster, question: Option<&Question<'_>>) -> Vec<T> {
     let place = |node: NodeId| question.map_or(node, |it| NodeId(it.agents[node.index()] as u32));
-    cluster.nodes().filter_map(|node| by_node(list, place(node)).copied()).collect()
+    cluster.nodes().filter_map(|node| by_node(list, place(node)).cloned()).collect()
 }
 
 impl ExtraLoad {
@@ -118,6 +140,8 @@ impl ExtraLoad {
         "misleading",
         "ask",
         "ask_next_after",
+        "passing",
+        "bad_changes",
     ];
 
     /// Whether agents take the time of a model call, stated or recorded.
@@ -171,6 +195,27 @@ impl ExtraLoad {
         }
     }
 
+    /// The number of the option that lets a change pass, if the vote is about one.
+    pub(super) fn passing(&self, load: &Load) -> Option<u32> {
+        if let Some(name) = &self.passing {
+            return self.option(load, name);
+        }
+        let options = self.answers.as_ref().map_or(&load.options, |it| &it.table().texts);
+        let is_usual = |name: &String| PASSING.iter().any(|usual| name.eq_ignore_ascii_case(usual));
+        options.iter().take(OPTIONS_MAX).position(is_usual).map(|place| place as u32)
+    }
+
+    /// The load with the correct option of one run, if the share of bad changes decides it.
+    fn with_change(&self, load: &Load, key: Key) -> Option<Load> {
+        let (share, mut draw) = (self.bad_changes?, key.member(OF_CHANGE));
+        let good = Choice::new(self.passing(load)? as u8, load.count());
+        let correct = if draw.chance(share) { good.other(&mut draw)? } else { good };
+
+        let mut load = load.clone();
+        load.truth.as_mut()?.option = Some(load.options[correct.index()].clone());
+        Some(load)
+    }
+
     /// By node: the option that it always says.
     fn fixed(
         &self,
@@ -218,7 +263,8 @@ impl ExtraLoad {
             let opinion = |option: u32| Opinion::plain(Choice::new(option as u8, load.count()));
             let opinions =
                 self.fixed(load, cluster, None).into_iter().map(|it| it.map(opinion)).collect();
-            let case = Case::draw_given(load, cluster, key, &Given { opinions, truth: None });
+            let (changed, given) = (self.with_change(load, key), Given { opinions, truth: None });
+            let case = Case::draw_given(changed.as_ref().unwrap_or(load), cluster, key, &given);
             return Some(Load { case: Some(case), ..load.clone() });
         };
         let (answers, options) = self.answered(load, cluster, &question);
@@ -249,13 +295,13 @@ impl ExtraLoad {
     }
 
     /// By node: how long it thinks; empty if `ready_after` says that.
-    pub(super) fn thinking(&self, cluster: Cluster, seed: u64) -> Vec<DurationRange> {
+    pub(super) fn thinking(&self, cluster: Cluster, seed: u64) -> Vec<CallTime> {
         let question = self.question(seed);
         let recorded = question.as_ref().and_then(|it| it.by_node(&it.table.nanos));
         let mut times = match recorded.filter(|_| self.thinking.is_empty()) {
             Some(nanos) => nanos
                 .into_iter()
-                .map(|it| DurationRange::exactly(Duration::from_nanos(it)))
+                .map(|it| DurationRange::exactly(Duration::from_nanos(it)).into())
                 .collect(),
             None => repeated(&self.thinking, cluster, question.as_ref()),
         };
@@ -264,13 +310,21 @@ impl ExtraLoad {
         {
             // The last agent begins when all others have answered. If it is spared, its blank ballot ends the vote.
             let (given, _) = self.answered(&Load::default(), cluster, question);
-            if self.spared(&given).is_some() {
-                *last = DurationRange::exactly(Duration::ZERO);
-            }
-            last.min = last.min + first.iter().map(|time| time.min).max().unwrap_or_default();
-            last.max = last.max + first.iter().map(|time| time.max).max().unwrap_or_default();
+            let own = if self.spared(&given).is_some() { CallTime::INSTANT } else { last.clone() };
+            let spans = || first.iter().map(CallTime::span);
+            let min = own.span().min + spans().map(|it| it.min).max().unwrap_or_default();
+            let max = own.span().max + spans().map(|it| it.max).max().unwrap_or_default();
+            *last = DurationRange { min, max }.into();
         }
         times
+    }
+
+    /// By node: the tokens of a call; empty where nobody counts them.
+    pub(super) fn tokens(&self, cluster: Cluster, seed: u64) -> Vec<u64> {
+        let question = self.question(seed);
+        let recorded = question.as_ref().and_then(|it| it.by_node(&it.table.tokens));
+        let recorded = recorded.filter(|_| self.tokens.is_empty());
+        recorded.unwrap_or_else(|| repeated(&self.tokens, cluster, question.as_ref()))
     }
 
     /// The panel of a run whose load was drawn. What the scenario sets replaces what was recorded.
@@ -285,7 +339,8 @@ impl ExtraLoad {
         let candidates = cluster.nodes().filter(is_itself);
         let mut panel = Panel {
             default: default.and_then(|name| self.option(load, name)),
-            tokens: repeated(&self.tokens, cluster, question.as_ref()),
+            passing: self.passing(load),
+            tokens: self.tokens(cluster, seed),
             prices: repeated(&self.price, cluster, question.as_ref()),
             ..Panel::default()
         };
@@ -293,11 +348,9 @@ impl ExtraLoad {
             let (given, options) = self.answered(load, cluster, question);
             panel.options = options;
             panel.truth = question.table.truths[question.number];
-            panel.best =
-                candidates.min_by_key(|node| Reverse(answers.right(question.agents[node.index()])));
-            if panel.tokens.is_empty() {
-                panel.tokens = question.by_node(&question.table.tokens).unwrap_or_default();
-            }
+            let agent = |node: NodeId| question.agents[node.index()];
+            let best = candidates.min_by_key(|node| Reverse(answers.right(agent(*node))));
+            panel.best = best.map(|it| (it, question.table.answer(question.number, agent(it))));
             if panel.prices.is_empty() {
                 panel.prices = question.by_node(&question.table.prices).unwrap_or_default();
             }
@@ -310,9 +363,42 @@ impl ExtraLoad {
                 |node: &NodeId| by_node(&truth.competence, *node).map_or(0, |it| it.of(u64::MAX));
             panel.truth =
                 load.case.as_ref().and_then(|case| case.truth).map(|it| it.index() as u32);
-            panel.best = candidates.min_by_key(|node| Reverse(competence(node)));
+            // Its opinion counts even if the team does not ask it, or its call for the team fails.
+            let thinks = |node: NodeId| {
+                Some(load.case.as_ref()?.agents[node.index()].thinks.favourite().index() as u32)
+            };
+            let best = candidates.min_by_key(|node| Reverse(competence(node)));
+            panel.best = best.map(|node| (node, thinks(node)));
         }
         panel
+    }
+
+    fn error_of_turns(&self) -> Option<(&'static str, String)> {
+        if self.ask.iter().any(|turn| turn.agents().is_empty()) {
+            return Some(("ask", "ask has a group without agents".to_owned()));
+        }
+        let mut asked = std::collections::BTreeSet::new();
+        let twice = self.ask.iter().flat_map(Turn::agents).find(|it| !asked.insert(**it));
+        if let Some(twice) = twice.filter(|_| super::turns::are_groups(&self.ask)) {
+            return Some(("ask", format!("ask names {twice} twice, but an agent has one answer")));
+        }
+        let has_tail = self.thinking.iter().any(|time| time.range().is_none());
+        (has_tail && self.last_resort().is_some()).then(|| {
+            let reason = "a cascade of a panel takes only ranges: write it as 'ask=[[A,B],[C]]'";
+            ("thinking", reason.to_owned())
+        })
+    }
+
+    fn error_of_changes(&self, load: &Load) -> Option<(&'static str, String)> {
+        self.bad_changes?;
+        let reason = if load.truth.as_ref().is_none_or(|truth| truth.option.is_some()) {
+            "bad_changes needs agents with a `competence`, and no fixed `truth.option`"
+        } else if self.passing(load).is_none() || load.options.len() < 2 {
+            "bad_changes needs the option that lets a change pass: add passing=OPTION"
+        } else {
+            return None;
+        };
+        Some(("bad_changes", reason.to_owned()))
     }
 
     /// What is wrong with these keys, as `(key, reason)`.
@@ -323,13 +409,18 @@ impl ExtraLoad {
             names[..names.len().min(8)].join(", ") + more
         };
         let named = self.default.iter().map(|name| ("default", name));
+        let named = named.chain(self.passing.iter().map(|name| ("passing", name)));
         for (key, name) in named.chain(self.always.values().map(|name| ("always", name))) {
             if self.option(load, name).is_none() {
                 let options = listed(table.map_or(&load.options, |table| &table.texts));
                 return Some((key, format!("`{name}` is none of the options: {options}")));
             }
         }
-        for (key, nodes) in [("misleading", &self.misleading), ("ask", &self.ask)] {
+        if let Some(error) = self.error_of_turns().or_else(|| self.error_of_changes(load)) {
+            return Some(error);
+        }
+        let asked = Vec::from_iter(self.ask.iter().flat_map(Turn::agents).copied());
+        for (key, nodes) in [("misleading", &self.misleading), ("ask", &asked)] {
             if let Some(stray) = nodes.iter().find(|node| !cluster.contains(**node)) {
                 return Some((
                     key,
