@@ -159,6 +159,7 @@ pub static REGISTRY: &[Entry] = &[
     Entry::of::<agreement::oral_messages::OralMessages>(),
     Entry::of::<replication::pbft::Pbft>(),
     Entry::of::<replication::pbft::Pbft<replication::machine::Store>>(),
+    Entry::of::<coordination::pipeline::Pipeline>(),
     Entry::of::<dissemination::plumtree::Plumtree>(),
     Entry::of::<replication::primary_backup::PrimaryBackup>(),
     Entry::of::<storage::quorum_store::QuorumStore>(),

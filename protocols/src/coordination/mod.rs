@@ -1,3 +1,4 @@
-//! Coordination of workers: queues, locks and the leases of leaders.
+//! Coordination of workers: queues, locks, the leases of leaders, and pipelines.
 
 pub mod lease;
+pub mod pipeline;

@@ -13,6 +13,7 @@ pub mod broadcast;
 pub mod decision;
 pub mod directory;
 pub mod estimate;
+pub mod job;
 pub mod log;
 pub mod kv;
 pub mod membership;
