@@ -209,7 +209,7 @@ fn remedies(file: &File<'_>, inputs: &Inputs<'_>, options: &Options) -> String {
                 .push((join.missing, format!("{word} (questions: {questions}, {noun}: {agents})")));
         }
     }
-    // Calls without a row would count as failed.
+    // Calls without a row would take their questions out of the comparison.
     let Some(fewest) = tried.iter().map(|(missing, _)| *missing).min() else {
         return "name the columns that tell the questions apart with answers.question=NAME,NAME"
             .to_owned();
@@ -219,7 +219,7 @@ fn remedies(file: &File<'_>, inputs: &Inputs<'_>, options: &Options) -> String {
     match fewest {
         0 => format!("add {words}"),
         _ => format!(
-            "add {words}; {fewest} calls then have no row, and count as failed. If the repeated rows are retries, keep only the last attempt of each call"
+            "add {words}; {fewest} calls then have no row. If the repeated rows are retries, keep only the last attempt of each call"
         ),
     }
 }

@@ -151,7 +151,13 @@ fn files_of_single_models_are_joined_by_question() {
     desk.put("two.jsonl", lines([("q3", "C"), ("q1", "B")].map(reply)));
     desk.put("key.csv", "question,truth\nq2,B\nq1,A\nq3,C\n");
     let words = "one.jsonl two.jsonl key.csv answers.answer=response.choices.0.content";
-    expect(&desk, words, ("one", 3), "1 of 6 calls have no row");
+    expect(&desk, words, ("one", 2), "only the 2 of 3 questions");
+    expect(
+        &desk,
+        &format!("{words} answers.missing=failed"),
+        ("one", 3),
+        "1 of 6 calls have no row",
+    );
 
     if !is_whole_range() {
         return;

@@ -7,7 +7,7 @@ use protocols::problem::decision::{AnswerTable, folded};
 
 use super::equality::{key_and_spelling, loose_key_and_spelling, normalized};
 use super::harness::letter;
-use super::options::{Comparison, IN_ORDER, Options};
+use super::options::{Comparison, IN_ORDER, Options, Unscored};
 use crate::base::diagnostic::clipped;
 use crate::formats::input::{MOST_LINES, listed};
 
@@ -20,6 +20,9 @@ const FAILED: [&str; 9] =
 
 /// The names of the amounts of a call.
 pub(super) const AMOUNTS: [&str; 3] = ["seconds", "tokens", "cost"];
+
+/// Agents are compared on fewer shared questions only if those are most of their questions.
+const FEWEST_SHARED: usize = 20;
 
 /// The longest text that a message quotes.
 const QUOTED: usize = 40;
@@ -460,9 +463,53 @@ impl<'a> Join<'a> {
         ))
     }
 
+    /// Leaves out the questions that some model was not asked. As failed calls they would count against a single model,
+    /// but hardly against a panel.
+    fn keep_shared_questions(&mut self) -> Result<(), String> {
+        let mut asked = vec![BTreeSet::new(); self.questions.all.len()];
+        for ((model, _), calls) in &self.calls {
+            for (question, _) in calls.iter().enumerate().filter(|(_, call)| call.is_some()) {
+                asked[question].insert(*model);
+            }
+        }
+        let models = BTreeSet::from_iter(self.calls.keys().map(|(model, _)| *model));
+        let is_shared = Vec::from_iter(asked.iter().map(|own| own.len() == models.len()));
+        let (shared, all) = (is_shared.iter().filter(|it| **it).count(), asked.len());
+        self.missing = asked.iter().map(|own| models.len() - own.len()).sum();
+        if shared == all {
+            return Ok(());
+        }
+
+        let count = |model: &usize| asked.iter().filter(|own| own.contains(model)).count();
+        let rarest = models.iter().copied().min_by_key(count).expect("a row has a model");
+        let rarest =
+            format!("`{}` has {}", clipped(&self.models.all[rarest], QUOTED), count(&rarest));
+        let is_too_few =
+            shared < FEWEST_SHARED && 2 * shared < all && self.options.missing.is_none();
+        if is_too_few || shared == 0 {
+            return Err(format!(
+                "only {shared} of {all} questions have a row for every agent ({rarest}), which is too few to compare them. Ask \
+                 all agents the same questions, or leave one out. If a missing row is a call that failed, add answers.missing=failed"
+            ));
+        }
+        self.notes.push(format!(
+            "only the {shared} of {all} questions that have a row for every agent are used ({rarest}); if a missing row is a \
+             call that failed, add answers.missing=failed"
+        ));
+
+        keep(&mut self.questions.all, &is_shared);
+        self.calls.values_mut().for_each(|calls| keep(calls, &is_shared));
+        let kept = (0..all).filter(|question| is_shared[*question]).enumerate();
+        self.truths = kept.filter_map(|(new, old)| Some((new, *self.truths.get(&old)?))).collect();
+        Ok(())
+    }
+
     pub(super) fn table(&mut self) -> Result<AnswerTable, String> {
         if !self.options.is_as_released {
             self.check_overlap()?;
+            if self.options.missing != Some(Unscored::Failed) {
+                self.keep_shared_questions()?;
+            }
         }
         self.drop_failed();
         self.follow_scorer();
@@ -481,7 +528,7 @@ impl<'a> Join<'a> {
             return Err("there is no answer in it".to_owned());
         }
         let missing = calls.iter().filter(|call| call.is_none()).count();
-        self.missing = missing;
+        self.missing += missing;
         if missing > 0 {
             self.notes.push(format!(
                 "{missing} of {} calls have no row, and count as failed",
@@ -531,6 +578,12 @@ impl<'a> Join<'a> {
         }
         Ok(table)
     }
+}
+
+/// Keeps the entries of a list by question that belong to these questions.
+fn keep<T>(list: &mut Vec<T>, is_kept: &[bool]) {
+    let mut is_kept = is_kept.iter();
+    list.retain(|_| is_kept.next() == Some(&true));
 }
 
 /// Removes the marks of failed calls and the replaced answers, which would be options of a vote.

@@ -47,6 +47,8 @@ pub(crate) struct Options {
     /// The answers that stand for a failed call.
     pub(super) failed: Option<Vec<String>>,
     pub(super) unscored: Option<Unscored>,
+    /// What becomes of a question for which some agent has no row.
+    pub(super) missing: Option<Unscored>,
     pub(super) compare: Comparison,
     /// Whether the file is a copy that a release up to format 4 stored. It is read as it was then, so that its runs
     /// repeat: columns have fixed names, all others vote, and answers are text.
