@@ -323,6 +323,11 @@ fn has_only_answers(point: &Point) -> bool {
         && setup.mutant.is_none()
 }
 
+/// Whether a question belongs to the half on which agents are chosen. The other half scores them.
+pub(crate) fn is_for_choosing(table: &AnswerTable, question: usize) -> bool {
+    Digest::of(table.questions[question].as_str()).count_ones().is_multiple_of(2)
+}
+
 /// Chooses panels by counting one half of the questions, and scores them on the other. These runs are neither
 /// stored nor part of the verdict. `None` unless the sweep leaves the choice of agents open.
 pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
@@ -337,9 +342,8 @@ pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
     let asked = (0..plan.seeds.len())
         .map(|at| plan.seeds.get(at) as usize)
         .filter(|it| table.truths[*it].is_some());
-    let (choosing, scoring): (Vec<usize>, Vec<usize>) = asked.partition(|question| {
-        Digest::of(table.questions[*question].as_str()).count_ones().is_multiple_of(2)
-    });
+    let (choosing, scoring): (Vec<usize>, Vec<usize>) =
+        asked.partition(|question| is_for_choosing(table, *question));
     if choosing.is_empty() || scoring.is_empty() {
         return None;
     }

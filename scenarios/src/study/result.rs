@@ -107,7 +107,9 @@ impl PointResult<'_> {
                 result.aggregate.samples.get(metric).into_iter().flatten().map(|seen| seen.value),
             )
         });
-        Gain::of(&base, &own).is_some_and(|gain| gain.interval[0] > Some(0.0))
+        // One may have had only the first seeds of the other.
+        let shared = base.len().min(own.len());
+        Gain::of(&base[..shared], &own[..shared]).is_some_and(|gain| gain.interval[0] > Some(0.0))
     }
 
     /// The seed of the run with the greatest value of a metric, or else of one with the worst verdict.

@@ -23,6 +23,11 @@ impl Grid {
             .expect(coordinator)
     }
 
+    /// The cells of the six designs that every team gets.
+    fn of_fixed_designs(&self) -> &[Json] {
+        &self.0.as_array().expect("cells")[..24]
+    }
+
     #[track_caller]
     fn has(
         &self,
@@ -93,12 +98,13 @@ fn closed_form(team: &[f64], (coordinator, condition): (&str, &str)) -> [f64; 4]
 
 fn check_closed_forms(desk: &Desk, percents: &[u32], runs: u32) {
     let listed = Vec::from_iter(percents.iter().map(|it| format!("{it}%"))).join(",");
-    let grid = Grid::of(desk, &format!("decision competence={listed} thinking=4s seeds={runs}"));
+    let grid = Grid::of(
+        desk,
+        &format!("decision competence={listed} thinking=4s tie=undecided seeds={runs}"),
+    );
     let team = Vec::from_iter(percents.iter().map(|it| f64::from(*it) / 100.0));
 
-    let cells = grid.0.as_array().expect("cells");
-    assert_eq!(cells.len(), 24);
-    for cell in cells {
+    for cell in grid.of_fixed_designs() {
         let place = (cell["coordinator"].as_str().unwrap(), cell["condition"].as_str().unwrap());
         let exact = closed_form(&team, place);
 
@@ -123,7 +129,9 @@ fn check_wrong_liar(desk: &Desk, percents: &[u32], runs: u32) {
     let listed = Vec::from_iter(percents.iter().map(|it| format!("{it}%"))).join(",");
     let grid = Grid::of(
         desk,
-        &format!("decision competence={listed} thinking=4s strategy=wrong seeds={runs}"),
+        &format!(
+            "decision competence={listed} thinking=4s tie=undecided strategy=wrong seeds={runs}"
+        ),
     );
     let team = Vec::from_iter(percents.iter().map(|it| f64::from(*it) / 100.0));
 
@@ -178,7 +186,7 @@ fn check_orders(desk: &Desk, size: usize, (orders, runs): (u64, u32)) {
             1 + Streams::new(seed).key(Stream::Load).member(0).below(size as u64 - 1) as usize,
         );
         let other = grid(&percents, seed);
-        for cell in first.0.as_array().expect("cells") {
+        for cell in first.of_fixed_designs() {
             let place =
                 (cell["coordinator"].as_str().unwrap(), cell["condition"].as_str().unwrap());
             for outcome in OUTCOMES {
@@ -232,12 +240,11 @@ fn a_substitute_is_paid_only_if_it_is_asked() {
         return;
     }
 
-    desk.says(
-        &format!("compare {team} --chart it.svg"),
-        0,
-        "loss of an agent: agent + substitute (cost 10,",
-    );
-    let chart = desk.text("it.svg");
+    desk.says(&format!("compare {team} --chart it.svg"), 0, "survives");
+    assert!(desk.text("it.svg").contains("for their cost"));
+    let folder = std::fs::read_dir(desk.path("results/compare")).unwrap().flatten();
+    let pages = folder.filter_map(|it| std::fs::read_to_string(it.path().join("report.html")).ok());
+    let chart = String::from_iter(pages);
     assert!(chart.contains("crash, partition") && chart.contains("undecided 100 %"), "{chart}");
 }
 
@@ -258,7 +265,7 @@ fn written_opinions_get_the_same_advice_in_any_order() {
         desk.says(
             &format!("compare {team}"),
             0,
-            "decides ship after the loss of any. Cheapest that works without a fault: orchestrator",
+            "No design survives any failure. Cheapest that works without a fault: orchestrator",
         );
         if is_whole_range() {
             Grid::of(&desk, &team).has(("Byzantine agreement", "liar"), "wrong_ratio", 1.0, 0.0);

@@ -3,11 +3,15 @@
 //! Each coordinator is the mechanism of a use case. All run with the user's team, under the same conditions.
 
 mod lineup;
+mod design;
+mod questions;
+mod search;
 mod coordinators;
 mod cases;
 mod measures;
 mod cell;
 mod grid;
+mod frontier;
 mod advice;
 mod screen;
 #[cfg(feature = "charts")]
@@ -32,6 +36,7 @@ use crate::load::point::{inline, settings};
 use crate::load::scenario::{self, Overrides, Scenario};
 use crate::load::use_case::JOBS;
 use crate::load::written::Written;
+use crate::output::dry_run::Estimate;
 use crate::runs::plan::Plan;
 use crate::runs::resolved;
 use crate::runs::results::ENGINE;
@@ -67,26 +72,41 @@ pub(super) fn compare(
     let written = Written::read(&format!("{}{}", mechanism::PREFIX, JOBS[job as usize].1), &laid)?;
     refuse_other_requests(job, args, &written)?;
     let lineup = Lineup::read(job, &laid, &written)?;
-    let coordinators = coordinators::all(&lineup);
-    let (mut study, cases) = study((&lineup, &coordinators), args, &written)?;
-
     let jobs = crate::command::threads::jobs(args.threads.jobs, terminal);
+    let frontier = search::frontier(&lineup);
+    let coordinators = coordinators::all(&lineup, frontier.as_ref());
+    let mut cases = Vec::new();
+    for coordinator in &coordinators {
+        cases.extend(Condition::all(&lineup).iter().map(|it| it.cases(coordinator, &lineup)));
+    }
+
+    // Coordinators with equally many runs share a study.
+    let (mut parts, mut rest) = (Vec::new(), &cases[..]);
+    for part in coordinators.chunk_by(|one, next| one.most_runs == next.most_runs) {
+        let own;
+        (own, rest) = rest.split_at(part.len() * Condition::all(&lineup).len());
+        parts.push((part[0].name.clone(), study((&lineup, part, own), args, &written)?));
+    }
     if flags.dry_run {
-        return study.estimate(jobs)?.print(format == Format::Json, terminal).map(|()| 0);
+        let each = parts.into_iter().map(|(name, study)| Ok((name, study.estimate(jobs)?)));
+        let estimate = Estimate::of_all(each.collect::<Result<_, Error>>()?);
+        return estimate.print(format == Format::Json, terminal).map(|()| 0);
     }
     if let Some(file) = &args.keep.save {
         // The file is named after the job, and not after its first cell.
-        let Plan { scenarios, points, seeds, .. } = &mut study.plan;
-        let cell = std::mem::replace(&mut scenarios[0].name, args.sides[0].clone());
-        let text = resolved::file(&scenarios[0], points, seeds);
-        scenarios[0].name = cell;
+        let mut whole = study((&lineup, &coordinators, &cases), args, &written)?.plan;
+        whole.scenarios[0].name.clone_from(&args.sides[0]);
+        let text = resolved::file(&whole.scenarios[0], &whole.points, &whole.seeds);
         crate::command::save::write_new(file, &text, terminal)?;
     }
 
-    let mut measures = Measures::new(&lineup);
-    let runs = study.run(&Runner::new(jobs, terminal), &mut measures)?;
-    let results = study.judge(&runs);
-    let grid = Grid::new(&lineup, &coordinators, &cases, &results);
+    let mut studies = Vec::new();
+    for (_, study) in parts {
+        let runs = study.run(&Runner::new(jobs, terminal), &mut Measures::new(&lineup))?;
+        studies.push((study, runs));
+    }
+    let results = Vec::from_iter(studies.iter().map(|(study, runs)| study.judge(runs)));
+    let grid = Grid::new((&lineup, frontier.as_ref()), &coordinators, &cases, &results);
 
     let command =
         format!("{} {}", crate::base::registry::program(), super::again(args, &laid, terminal));
@@ -95,7 +115,7 @@ pub(super) fn compare(
     }
     let page = match flags.no_figures {
         #[cfg(feature = "charts")]
-        false => page::write(&grid, (&study.plan, &command), args, terminal)?,
+        false => page::write(&grid, (&studies[0].0.plan, &command), args, terminal)?,
         _ => None::<std::path::PathBuf>,
     };
     if format == Format::Json {
@@ -107,6 +127,7 @@ pub(super) fn compare(
             "answer": sentences.join(" "),
             "status": grid.status().word(),
             "cells": grid.json(),
+            "frontier": frontier::json(&grid),
             "page": page,
         }))?;
     } else {
@@ -118,31 +139,31 @@ pub(super) fn compare(
 
 /// A group for each coordinator under each condition, with a scenario for each of its cases.
 fn study(
-    (lineup, coordinators): (&Lineup, &[Coordinator]),
+    (lineup, coordinators, cases): (&Lineup, &[Coordinator], &[Vec<Case>]),
     args: &CompareArgs,
     written: &Written,
-) -> Result<(Study, Vec<Vec<Case>>), Error> {
-    let (mut scenarios, mut groups, mut cases) = (Vec::new(), Vec::new(), Vec::new());
+) -> Result<Study, Error> {
+    let (mut scenarios, mut groups, mut cases) = (Vec::new(), Vec::new(), cases.iter());
     for coordinator in coordinators {
-        for condition in Condition::all(lineup) {
-            let (own, first) = (condition.cases(coordinator, lineup), scenarios.len());
-            for case in &own {
+        for (condition, own) in Condition::all(lineup).into_iter().zip(&mut cases) {
+            let first = scenarios.len();
+            for case in own {
                 scenarios.push(scenario_of(lineup, coordinator, (condition, case))?);
             }
             groups.push(Group {
                 points: (first..scenarios.len()).collect(),
                 sought: Sought::Nothing,
             });
-            cases.push(own);
         }
     }
 
-    let usual = match written.has("sweep.seeds") {
-        true => scenarios[0].seeds.clone(),
-        false => Seeds::Range(0, lineup.runs()),
-    };
-    let seeds = args.seeds.clone().unwrap_or(if args.quick { usual.tenth() } else { usual });
-    Ok((Study { groups, ..Study::new(Plan::new(scenarios, Some(seeds))?) }, cases))
+    let own = args.seeds.clone().or(written.has("sweep.seeds").then(|| scenarios[0].seeds.clone()));
+    let mut seeds = lineup.held_out(own.clone().unwrap_or(Seeds::Range(0, lineup.runs())));
+    if own.is_none() {
+        seeds = seeds.first(coordinators.iter().map(|it| it.most_runs).max().unwrap_or_default());
+    }
+    let seeds = if args.quick && args.seeds.is_none() { seeds.tenth() } else { seeds };
+    Ok(Study { groups, ..Study::new(Plan::new(scenarios, Some(seeds))?) })
 }
 
 fn scenario_of(
@@ -159,8 +180,11 @@ fn scenario_of(
 
     let mut scenario = load(coordinator.mechanism, &overrides)?;
     let hits = case.label();
-    let labels =
-        [("coordinator", coordinator.name), ("condition", condition.name()), ("hits", &hits)];
+    let labels = [
+        ("coordinator", coordinator.name.as_str()),
+        ("condition", condition.name()),
+        ("hits", &hits),
+    ];
     scenario.name = labels.map(|(_, label)| label).join(", ");
 
     let point = &mut scenario.points[0];

@@ -15,7 +15,7 @@ const NEEDS: [[&str; 3]; 9] = [
     ["decide by a vote", "consensus-voting", "code-review, m-of-n-approval"],
     ["decide, though some lie", "byzantine-coordinator", "critical-decisions"],
     ["weigh options in rounds", "consensus-builder", "negotiation"],
-    ["work in one order", "raft-manager", "sequential-work"],
+    ["work in one order", "raft-manager", "sequential-work, pipeline"],
     ["spread news", "gossip-coordinator", "failure-detection"],
     ["merge changes", "crdt-synchronizer", "offline-first"],
     ["keep a value", "quorum-manager", "configuration-management"],

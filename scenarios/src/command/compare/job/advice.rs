@@ -6,7 +6,8 @@ use super::cell::Cell;
 use super::coordinators::{BYZANTINE_AGREEMENT, VOTE, Work};
 use super::grid::{Column, Grid, Row, TIME, are_close, in_unit, share};
 use super::measures::{CORRECT, SPLIT, UNDECIDED, WRONG};
-use crate::base::numbers::and;
+use super::search::least_right;
+use crate::base::numbers::{and, capitalised};
 use crate::output::outcome::Mark;
 use crate::study::figure::{Figure, RUNS_TO_RANK};
 
@@ -61,7 +62,16 @@ fn priced(grid: &Grid<'_>, row: &Row<'_>) -> String {
         (_, count) if count == "1" => format!("1 {}", unit.trim_end_matches('s')),
         (_, count) => format!("{count} {unit}"),
     };
-    format!("{} ({cost}, {})", row.coordinator.name, in_unit(TIME, cell.time))
+    let design =
+        row.coordinator.found.as_ref().map(|it| format!("{}; ", it.design.label(grid.lineup)));
+    let (name, time) = (&row.coordinator.name, in_unit(TIME, cell.time));
+    format!("{name} ({}{cost}, {time})", design.unwrap_or_default())
+}
+
+/// The words that begin with the name of a row, as the subject of a sentence. A numbered design takes no article.
+fn with_article(words: &str, row: &Row<'_>) -> String {
+    let is_numbered = row.coordinator.name.ends_with(|it: char| it.is_ascii_digit());
+    if is_numbered { capitalised(words) } else { format!("The {words}") }
 }
 
 /// The shares of an outcome in some columns: "94 ±2 % without a fault and 82 ±3 % with a liar".
@@ -95,22 +105,27 @@ fn works(grid: &Grid<'_>, cell: &Cell<'_>) -> bool {
     }
 }
 
-/// The cheapest of these rows that works under these conditions, unless one of equal cost is right more often.
+/// Whether a design works under a condition, keeps enough of its right decisions, and never splits the team.
+fn survives(grid: &Grid<'_>, row: &Row<'_>, condition: Condition) -> bool {
+    let place = grid.conditions.iter().position(|it| *it == condition);
+    let Some(cell) = place.map(|place| &row.cells[place]) else { return true };
+    let keeps_enough = number(cell.share(CORRECT))
+        >= least_right(grid.lineup, number(row.cells[0].share(CORRECT)));
+    works(grid, cell) && keeps_enough && number(cell.peak(SPLIT).2) == 0.0
+}
+
+/// The cheapest of these rows that survives these conditions, unless one of equal cost is right more often.
 fn cheapest<'a, 'b>(
     grid: &Grid<'_>,
     rows: &[&'a Row<'b>],
     conditions: &[Condition],
 ) -> Option<&'a Row<'b>> {
-    let mut adequate = rows.iter().copied().filter(|row| {
-        row.cells
-            .iter()
-            .zip(&grid.conditions)
-            .all(|(cell, it)| !conditions.contains(it) || works(grid, cell))
-    });
+    let is_adequate = |row: &&Row<'_>| conditions.iter().all(|it| survives(grid, row, *it));
+    let mut adequate = rows.iter().copied().filter(is_adequate);
     let mut best = adequate.next()?;
     for row in adequate {
         let (own, known) = (&row.cells[0], &best.cells[0]);
-        if own.cost.value() == known.cost.value() && own.exceeds(known, CORRECT) {
+        if are_close(own.cost, known.cost) && own.exceeds(known, CORRECT) {
             best = row;
         }
     }
@@ -122,34 +137,51 @@ fn of_decision(grid: &Grid<'_>) -> Vec<String> {
     // Without a truth there is no best agent, and it would depend on the seats whether one speaks for the team.
     let has_truth = grid.lineup.has_truth();
     rows.retain(|row| has_truth || row.coordinator.work != Work::OneAnswer);
+    let results = |row: &Row<'_>| {
+        let all = shares(row, CORRECT, columns.iter()).unwrap_or_default();
+        format!("{}. It {succeeds} in {all}", priced(grid, row))
+    };
 
-    let task = if has_truth {
-        "design that survives the loss of an agent".to_owned()
-    } else {
-        format!("way to ask all agents that {succeeds} after the loss of any")
-    };
-    let robust =
-        cheapest(grid, &rows, &[Condition::NoFault, Condition::Crash, Condition::Partition]);
-    let (first, lead) = match (robust, cheapest(grid, &rows, &[Condition::NoFault])) {
-        (Some(row), _) => (row, format!("Cheapest {task}")),
-        (None, Some(row)) => {
-            (row, format!("There is no {task}. Cheapest that works without a fault"))
+    // Each condition counts unless no design survives it beside those before it.
+    let (mut met, mut unmet) = (Vec::new(), Vec::new());
+    for condition in &grid.conditions {
+        let both = [&met[..], &[*condition]].concat();
+        if cheapest(grid, &rows, &both).is_some() {
+            met = both;
+        } else {
+            unmet.push(condition.phrase());
         }
-        (None, None) => (rows[0], format!("There is no {task}. Cheapest")),
+    }
+    let first = cheapest(grid, &rows, &met).unwrap_or(rows[0]);
+    let lead = match met.len() {
+        _ if unmet.is_empty() => {
+            "Cheapest design that survives every failure that was tried".to_owned()
+        }
+        0 => "No design works. Cheapest".to_owned(),
+        1 => "No design survives any failure. Cheapest that works without a fault".to_owned(),
+        _ => format!(
+            "No design survives every failure: none also works {}. Cheapest that survives the others",
+            unmet.join(" or ")
+        ),
     };
-    let all = shares(first, CORRECT, columns.iter()).unwrap_or_default();
-    let mut sentences = vec![format!("{lead}: {}. It {succeeds} in {all}", priced(grid, first))];
+    let mut sentences = vec![format!("{lead}: {}", results(first))];
 
     let mut named = vec![first];
-    for row in rows {
+    for row in rows.iter().filter(|row| met.iter().all(|it| survives(grid, row, *it))) {
         if let Some(sentence) = trade_off(grid, row, &named) {
             sentences.push(sentence);
             named.push(row);
         }
     }
     if named.len() == 1 && has_truth {
-        sentences.push("No other design is right significantly more often".to_owned());
+        sentences.push("No other such design is right significantly more often".to_owned());
     }
+
+    // Many teams trust their agents, and would pay for a defence that they do not need.
+    met.retain(|condition| *condition != Condition::Liar);
+    let trusting = cheapest(grid, &rows, &met)
+        .filter(|row| !are_close(row.cells[0].cost, first.cells[0].cost));
+    sentences.extend(trusting.map(|row| format!("Cheaper, if no agent can lie: {}", results(row))));
     sentences
 }
 
@@ -175,7 +207,7 @@ fn trade_off(grid: &Grid<'_>, row: &Row<'_>, named: &[&Row<'_>]) -> Option<Strin
         return None;
     }
 
-    let mut sentence = format!("The {} {}", priced(grid, row), gains.join(". It "));
+    let mut sentence = format!("{} {}", with_article(&priced(grid, row), row), gains.join(". It "));
     if let Some(losses) =
         shares(row, CORRECT, columns.iter().filter(|column| is_better(named[0], row, column)))
     {

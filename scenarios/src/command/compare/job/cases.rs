@@ -6,7 +6,7 @@ use sim_core::id::NodeId;
 use sim_core::time::Duration;
 
 use super::Job;
-use super::coordinators::{Coordinator, RAFT, Work};
+use super::coordinators::{Coordinator, RAFT, SINGLE, Work};
 use super::lineup::Lineup;
 use crate::base::diagnostic::clean;
 use crate::team::liars::STRATEGY;
@@ -91,10 +91,15 @@ impl Condition {
             Case { target: Some(lineup.name(agent)), strategy: strategy.cloned(), settings }
         };
 
-        let agents: Vec<NodeId> = match coordinator.work {
-            // The substitute decides whenever the best agent is late, and otherwise stands for all that are not asked.
-            Work::OneAnswer => lineup.best_two().into(),
-            _ => lineup.team.kinds().into_iter().map(|place| NodeId(place as u32)).collect(),
+        let agents: Vec<NodeId> = match (&coordinator.found, coordinator.work) {
+            (Some(found), _) => found.victims(self == Self::Liar),
+            (_, Work::OneAnswer) => {
+                // The substitute matters only if the best agent can be late.
+                let is_asked =
+                    coordinator.name != SINGLE && lineup.may_be_late(lineup.best_two()[0]);
+                lineup.best_two()[..=usize::from(is_asked)].to_vec()
+            }
+            _ => lineup.victims(),
         };
         let mut cases = Vec::new();
         match self {
@@ -107,13 +112,15 @@ impl Condition {
                 cases.extend(agents.iter().map(|agent| of_agent(*agent, self.name(), None)));
             }
             Self::Liar => {
+                // Only the user's code hears the agents of such a design, so a liar can do no worse than to be wrong.
+                let is_tried = |strategy: &&String| {
+                    coordinator.found.is_none()
+                        || lineup.strategies.len() == 1
+                        || *strategy == "wrong"
+                };
                 for agent in agents {
-                    cases.extend(
-                        lineup
-                            .strategies
-                            .iter()
-                            .map(|strategy| of_agent(agent, "lie", Some(strategy))),
-                    );
+                    let strategies = lineup.strategies.iter().filter(is_tried);
+                    cases.extend(strategies.map(|it| of_agent(agent, "lie", Some(it))));
                 }
             }
             Self::ProviderDown => {

@@ -139,6 +139,13 @@ impl<'a> Cell<'a> {
         own.map_or(NONE, |(_, share)| *share)
     }
 
+    /// The bad changes that pass, and the good ones that are refused.
+    pub(super) fn errors(&self) -> [Figure; 2] {
+        let has_figures = self.shares[0].value().is_some();
+        measures::ERRORS
+            .map(|it| if has_figures { self.result.figure(it, Stat::Mean) } else { NONE })
+    }
+
     /// The case in which an outcome is most frequent, and its share there.
     pub(super) fn peak(&self, outcome: &str) -> (&'a PointResult<'a>, &'a Case, Figure) {
         let peak = self.tried.iter().rev().max_by_key(|(result, _)| result.hits(outcome));

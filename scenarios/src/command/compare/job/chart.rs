@@ -21,10 +21,10 @@ pub(super) fn of(grid: &Grid<'_>) -> Summary {
     for own in &grid.rows {
         for column in &columns {
             let mut row = Row::default();
-            (row.tick, row.series) = (own.coordinator.name.to_owned(), column.name.clone());
+            (row.tick, row.series) = (own.coordinator.name.clone(), column.name.clone());
             (row.id, row.label) =
                 (format!("p{}", chart.rows.len()), format!("{}, {}", row.tick, row.series));
-            row.runs = grid.runs();
+            row.runs = own.cells[0].result.runs();
             chart.rows.push(row);
             cells.push(&own.cells[column.place]);
         }
@@ -64,11 +64,15 @@ fn outcomes(grid: &Grid<'_>, cells: &[&Cell<'_>]) -> Measure {
     outcomes.is_gain = true;
 
     for (value, cell) in outcomes.values.iter_mut().zip(cells) {
-        (value.interval, value.text) = (cell.shares[0].interval(), share(cell.shares[0]));
+        // As in the table, a share on which all runs agree has no interval.
+        let differs = value.value.is_some_and(|it| it > 0.0 && it < 1.0);
+        (value.interval, value.text) =
+            (cell.shares[0].interval().filter(|_| differs), share(cell.shares[0]));
         if is_stacked {
             value.parts = cell.shares.iter().filter_map(|part| part.value()).collect();
         } else if value.value.is_some() && cell.starved > 0.0 {
-            value.text += &format!(" ({} agents starve)", cell.starved);
+            let who = if cell.starved == 1.0 { "agent starves" } else { "agents starve" };
+            value.text += &format!(" ({} {who})", cell.starved);
         }
     }
     if is_stacked {

@@ -1,12 +1,17 @@
 //! The coordinators of each job. Each is the mechanism of a use case with some settings.
 
 use serde_json::{Value as Json, json};
+use sim_core::id::NodeId;
 use sim_core::time::DurationRange;
 
 use super::Job;
+use super::design::Design;
 use super::lineup::Lineup;
+use super::search::{Found, Frontier};
+use crate::study::figure::RUNS_TO_RANK;
 use crate::team::panel::RULE;
 
+pub(super) const SINGLE: &str = "single agent";
 pub(super) const VOTE: &str = "vote";
 pub(super) const BYZANTINE_AGREEMENT: &str = "Byzantine agreement";
 pub(super) const RAFT: &str = "configuration-management";
@@ -17,6 +22,8 @@ pub(super) enum Work {
     /// The best agent answers.
     OneAnswer,
     AllAnswers,
+    /// Those of a design that the search has found.
+    SomeAnswers,
     /// Each writes the whole value, with its item added to what it had read.
     WholeValues,
     /// Each sends only the item that it adds.
@@ -24,16 +31,33 @@ pub(super) enum Work {
 }
 
 pub(super) struct Coordinator {
-    pub(super) name: &'static str,
+    pub(super) name: String,
     pub(super) mechanism: &'static str,
     pub(super) work: Work,
     /// The settings that make the mechanism this coordinator. A later one replaces an earlier one.
     pub(super) settings: Vec<(String, Json)>,
+    pub(super) found: Option<Found>,
+    /// The runs that each of its cases gets at most, unless the user sets the seeds.
+    pub(super) most_runs: u64,
 }
 
 impl Coordinator {
-    const fn new(name: &'static str, mechanism: &'static str, work: Work) -> Self {
-        Self { name, mechanism, work, settings: Vec::new() }
+    fn new(name: &str, mechanism: &'static str, work: Work) -> Self {
+        let (name, settings) = (name.to_owned(), Vec::new());
+        Self { name, mechanism, work, settings, found: None, most_runs: u64::MAX }
+    }
+
+    /// Gives it fewer runs in a large team, if its messages grow with this power of the agents.
+    fn growing(mut self, power: u32, lineup: &Lineup) -> Self {
+        /// By power, from 1: a team of this size gets a thousand runs, and a larger one as many messages.
+        const SMALL_TEAMS: [u64; 3] = [20, 7, 7];
+        let (size, small) = (u64::from(lineup.size()), SMALL_TEAMS[power as usize - 1]);
+        // The runs of recorded answers are their questions, all of which the designs that scale well should get.
+        if size > small && (power > 1 || lineup.team.answers.is_none()) {
+            self.most_runs =
+                (1_000 * small.pow(power) / size.saturating_pow(power)).max(RUNS_TO_RANK);
+        }
+        self
     }
 
     fn with(mut self, path: &str, value: impl serde::Serialize) -> Self {
@@ -43,16 +67,57 @@ impl Coordinator {
 }
 
 /// From the simplest coordinator to the most elaborate one.
-pub(super) fn all(lineup: &Lineup) -> Vec<Coordinator> {
-    match lineup.job {
+pub(super) fn all(lineup: &Lineup, frontier: Option<&Frontier>) -> Vec<Coordinator> {
+    let mut all = match lineup.job {
         Job::Decision => of_decision(lineup),
         Job::SharedState => of_shared_state(lineup),
+    };
+    all.extend(frontier.map(|it| of_frontier(lineup, it)).unwrap_or_default());
+    all
+}
+
+/// The designs that the search has picked, unless they have a row already.
+fn of_frontier(lineup: &Lineup, frontier: &Frontier) -> Vec<Coordinator> {
+    let [best, substitute] = lineup.best_two().map(|agent| vec![agent.index()]);
+    let known =
+        [vec![best.clone()], vec![best, substitute]].map(|groups| Design::new(groups, false));
+    let new = Vec::from_iter(frontier.picks.iter().filter(|it| !known.contains(&it.design)));
+
+    let mut all = Vec::new();
+    for (place, found) in new.iter().enumerate() {
+        let (design, kind) = (&found.design, found.design.kind());
+        let of_kind = |some: &[&Found]| some.iter().filter(|it| it.design.kind() == kind).count();
+        let name = match of_kind(&new) {
+            1 => kind.to_owned(),
+            _ => format!("{kind} {}", of_kind(&new[..=place])),
+        };
+
+        let order = lineup
+            .team
+            .by_rank()
+            .into_iter()
+            .filter(|it| design.agents().any(|own| own == it.index()));
+        let mut coordinator = Coordinator::new(&name, "consensus-voting", Work::SomeAnswers)
+            .with("workload.ask", design.ask())
+            .with(RULE, "plurality")
+            .with("protocol.ties_to", Vec::<NodeId>::from_iter(order))
+            .with("protocol.deadline", lineup.deadline() * design.groups.len() as u64);
+        if design.groups.len() > 1 {
+            coordinator = coordinator.with("workload.ask_next_after", lineup.deadline());
+        }
+        let equal = lineup.team.is_weighted().then(|| vec![1; frontier.weights.len()]);
+        if let Some(weights) = super::frontier::weights(frontier, found).or(equal) {
+            coordinator = coordinator.with("protocol.voters.weights", weights);
+        }
+        all.push(Coordinator { found: Some((*found).clone()), ..coordinator.growing(1, lineup) });
     }
+    all
 }
 
 fn of_decision(lineup: &Lineup) -> Vec<Coordinator> {
     let ([best, substitute], deadline) = (lineup.best_two(), lineup.deadline());
-    let alone = |name| Coordinator::new(name, "consensus-voting", Work::OneAnswer);
+    let alone =
+        |name| Coordinator::new(name, "consensus-voting", Work::OneAnswer).growing(1, lineup);
     let counting = |name, mechanism, rule| {
         let mut coordinator = Coordinator::new(name, mechanism, Work::AllAnswers)
             .with(RULE, rule)
@@ -60,8 +125,13 @@ fn of_decision(lineup: &Lineup) -> Vec<Coordinator> {
         coordinator.settings.extend(lineup.counting.iter().cloned());
         coordinator
     };
+    let mut orchestrator = counting("orchestrator", "consensus-voting", "plurality")
+        .with("protocol.deadline", deadline);
+    if lineup.breaks_ties() {
+        orchestrator = orchestrator.with("protocol.ties_to", lineup.team.by_rank());
+    }
     vec![
-        alone("single agent")
+        alone(SINGLE)
             .with("workload.ask", [best])
             .with("protocol.quorum", format!("majority({best})")),
         alone("agent + substitute")
@@ -69,11 +139,11 @@ fn of_decision(lineup: &Lineup) -> Vec<Coordinator> {
             .with("workload.ask_next_after", deadline)
             .with("protocol.quorum", 1)
             .with("protocol.deadline", deadline * 2),
-        counting("orchestrator", "consensus-voting", "plurality")
-            .with("protocol.deadline", deadline),
-        counting(VOTE, "consensus-voting", "majority(all)"),
-        counting(BYZANTINE_AGREEMENT, "byzantine-coordinator", "majority(all)"),
-        Coordinator::new("consensus builder", "consensus-builder", Work::AllAnswers),
+        orchestrator.growing(1, lineup),
+        counting(VOTE, "consensus-voting", "majority(all)").growing(2, lineup),
+        counting(BYZANTINE_AGREEMENT, "byzantine-coordinator", "majority(all)").growing(3, lineup),
+        Coordinator::new("consensus builder", "consensus-builder", Work::AllAnswers)
+            .growing(2, lineup),
     ]
 }
 

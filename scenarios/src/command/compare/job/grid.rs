@@ -6,8 +6,10 @@ use super::Job;
 use super::cases::{Case, Condition};
 use super::cell::Cell;
 use super::coordinators::Coordinator;
+use super::design::Design;
 use super::lineup::Lineup;
 use super::measures::{CORRECT, SPLIT, UNDECIDED, WRONG};
+use super::search::Frontier;
 use crate::base::numbers::{amount, sampled_share};
 use crate::findings::status::Status;
 use crate::study::figure::{Figure, RUNS_TO_RANK};
@@ -58,6 +60,7 @@ pub(super) struct Column {
 
 pub(super) struct Grid<'a> {
     pub(super) lineup: &'a Lineup,
+    pub(super) frontier: Option<&'a Frontier>,
     pub(super) conditions: Vec<Condition>,
     pub(super) rows: Vec<Row<'a>>,
 }
@@ -65,19 +68,16 @@ pub(super) struct Grid<'a> {
 impl<'a> Grid<'a> {
     /// `cases` and the groups of `results` are by coordinator, and then by condition.
     pub(super) fn new(
-        lineup: &'a Lineup,
+        (lineup, frontier): (&'a Lineup, Option<&'a Frontier>),
         coordinators: &'a [Coordinator],
         cases: &'a [Vec<Case>],
-        results: &'a Results<'a>,
+        results: &'a [Results<'a>],
     ) -> Self {
         let conditions = Condition::all(lineup);
-        assert_eq!(
-            results.groups.len(),
-            coordinators.len() * conditions.len(),
-            "each cell has a group"
-        );
+        let groups = Vec::from_iter(results.iter().flat_map(|it| &it.groups));
+        assert_eq!(groups.len(), coordinators.len() * conditions.len(), "each cell has a group");
 
-        let (mut groups, mut rows) = (results.groups.iter().zip(cases), Vec::new());
+        let (mut groups, mut rows) = (groups.into_iter().zip(cases), Vec::new());
         for coordinator in coordinators {
             let mut cells = Vec::new();
             for (condition, (group, cases)) in conditions.iter().zip(&mut groups) {
@@ -85,7 +85,14 @@ impl<'a> Grid<'a> {
             }
             rows.push(Row { coordinator, cells });
         }
-        Self { lineup, conditions, rows }
+        Self { lineup, frontier, conditions, rows }
+    }
+
+    /// The name of the row of a design that was found.
+    pub(super) fn name_of(&self, design: &Design) -> Option<&str> {
+        let is_it =
+            |row: &&Row<'_>| row.coordinator.found.as_ref().is_some_and(|it| it.design == *design);
+        self.rows.iter().find(is_it).map(|row| row.coordinator.name.as_str())
     }
 
     pub(super) fn status(&self) -> Status {
@@ -155,6 +162,8 @@ impl<'a> Grid<'a> {
                     "wrong_ratio": cell.share(WRONG).value(),
                     "undecided_ratio": cell.share(UNDECIDED).value(),
                     "split_ratio": cell.share(SPLIT).value(),
+                    "false_approval_ratio": cell.errors()[0].value(),
+                    "false_rejection_ratio": cell.errors()[1].value(),
                     "time_ms": cell.time.value(),
                     "cost": cell.cost.value(),
                     "cost_unit": self.lineup.cost[1],

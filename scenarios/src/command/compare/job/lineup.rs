@@ -1,25 +1,33 @@
 //! The user's team and rules, completed so that every coordinator of a job gets the same ones.
 
+use protocols::problem::decision::FALSE_APPROVAL;
 use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
+use sim_core::rng::Ratio;
 use sim_core::time::Duration;
 
 use super::{HELP, Job, load};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::error::Error;
+use crate::base::seeds::Seeds;
 use crate::base::values::{settings, text};
+use crate::findings::panels::is_for_choosing;
 use crate::load::layers::key_of;
 use crate::load::opinions;
 use crate::load::point::Point;
 use crate::load::scenario::Overrides;
 use crate::load::use_case::JOBS;
 use crate::load::written::{CommandDefault, Written};
+use crate::study::figure::RUNS_TO_RANK;
 use crate::team::liars::{KINDS, STRATEGY};
 use crate::team::panel::{PANEL, RULE};
-use crate::team::{NODES, Team};
+use crate::team::{Agent, NODES, Team};
 
 /// Of fewer agents, none is left to outvote a faulty one.
 const FEWEST: u32 = 3;
+
+/// The most kinds of agent that each fault hits in turn.
+pub(super) const MOST_KINDS: usize = 7;
 
 /// The model calls that an agent has the time for while it shares state.
 const CALLS: u64 = 12;
@@ -54,6 +62,11 @@ pub(super) struct Lineup {
     pub(super) point: Point,
     /// The metric of what a call costs, and its name.
     pub(super) cost: [&'static str; 2],
+    /// The number of different answers.
+    pub(super) options: usize,
+    /// The recorded questions on which agents and designs are chosen, and those on which they are scored; `None` if there
+    /// are too few.
+    pub(super) halves: Option<[Vec<usize>; 2]>,
 }
 
 impl Lineup {
@@ -119,7 +132,23 @@ impl Lineup {
             (None, Job::Decision) => KINDS.map(|(strategy, _)| strategy.to_owned()).into(),
             (None, Job::SharedState) => vec!["equivocate".to_owned()],
         };
-        let mut lineup = Self { job, team, overrides, counting, strategies, assumed, point, cost };
+        let options = match &team.answers {
+            Some(answers) => answers.table().texts.len(),
+            None => point.resolved()["workload"]["options"].as_array().map_or(2, Vec::len),
+        };
+        let mut lineup = Self {
+            job,
+            team,
+            overrides,
+            counting,
+            strategies,
+            assumed,
+            point,
+            cost,
+            options,
+            halves: None,
+        };
+        lineup.split_questions();
 
         // The retries of requests, and the time that copies get to converge, slow down with the other timers.
         if let Some(beat) = lineup.slow_heartbeat() {
@@ -130,6 +159,93 @@ impl Lineup {
             written.complete(&mut lineup.overrides, times);
         }
         Ok(lineup)
+    }
+
+    /// Halves the recorded questions, and ranks the agents by the first half alone.
+    fn split_questions(&mut self) {
+        let Some(table) = self.point.answers.as_ref().map(|it| it.table()) else { return };
+        let graded = (0..table.questions.len()).filter(|it| table.truths[*it].is_some());
+        let (choosing, scoring): (Vec<usize>, Vec<usize>) =
+            graded.partition(|question| is_for_choosing(table, *question));
+        if self.job != Job::Decision || choosing.len().min(scoring.len()) < RUNS_TO_RANK as usize {
+            return;
+        }
+
+        for (agent, place) in self.team.agents.iter_mut().zip(&self.point.derived.seats.agents) {
+            let right =
+                choosing.iter().filter(|question| table.is_right(**question, *place)).count();
+            agent.competence = Some(Ratio::new(right as u64, choosing.len() as u64));
+        }
+        self.halves = Some([choosing, scoring]);
+    }
+
+    /// Those of some seeds whose questions had no part in any choice.
+    pub(super) fn held_out(&self, seeds: Seeds) -> Seeds {
+        let Some(([_, scoring], answers)) = self.halves.as_ref().zip(self.team.answers.as_ref())
+        else {
+            return seeds;
+        };
+        let questions = answers.table().questions.len() as u64;
+        let is_scored = |seed: &u64| scoring.binary_search(&((seed % questions) as usize)).is_ok();
+        let kept = Vec::from_iter(
+            (0..seeds.len().min(questions)).map(|at| seeds.get(at)).filter(is_scored),
+        );
+        if kept.is_empty() { Seeds::List(vec![scoring[0] as u64]) } else { Seeds::List(kept) }
+    }
+
+    /// Why a team whose answers are right or wrong gets only the fixed designs.
+    pub(super) fn why_no_search(&self) -> Option<String> {
+        let document = self.point.document();
+        let is_set = |key: &&str| document.at(&format!("workload.{key}")).is_some();
+        if self.job != Job::Decision || !self.has_truth() {
+            None
+        } else if let Some(key) =
+            ["always", "conduct", "deviants", "default", "grades"].into_iter().find(is_set)
+        {
+            Some(format!("the calculation does not cover `{key}`"))
+        } else {
+            let is_short = self.team.answers.is_some() && self.halves.is_none();
+            is_short.then(|| format!("that takes {RUNS_TO_RANK} questions to choose on, and {RUNS_TO_RANK} others to score on"))
+        }
+    }
+
+    pub(super) fn can_be_searched(&self) -> bool {
+        self.job == Job::Decision && self.has_truth() && self.why_no_search().is_none()
+    }
+
+    /// By agent: the first one that differs from it only in its name.
+    pub(super) fn equals(&self) -> Vec<usize> {
+        let unnamed = Vec::from_iter(
+            self.team.agents.iter().map(|it| Agent { name: String::new(), ..it.clone() }),
+        );
+        let first =
+            |place: usize| unnamed.iter().position(|it| *it == unnamed[place]).unwrap_or(place);
+        // Recorded agents of equal accuracy still err on different questions.
+        (0..unnamed.len())
+            .map(|it| if self.team.answers.is_some() { it } else { first(it) })
+            .collect()
+    }
+
+    /// The agents that faults hit in a coordinator of the whole team: one of each kind, or of many kinds the best one.
+    pub(super) fn victims(&self) -> Vec<NodeId> {
+        let kinds = self.team.kinds();
+        if kinds.len() > MOST_KINDS && self.job == Job::Decision {
+            return self.team.by_rank()[..1].to_vec();
+        }
+        kinds.into_iter().map(|place| NodeId(place as u32)).collect()
+    }
+
+    /// Whether the orchestrator gives a tie to the best agent, since the user has no rule of their own.
+    pub(super) fn breaks_ties(&self) -> bool {
+        let is_own = |(path, value): &(String, Json)| {
+            path == "protocol.tie" || path == RULE && value != "plurality"
+        };
+        self.has_truth() && !self.counting.iter().any(is_own)
+    }
+
+    /// Whether its decisions let changes pass.
+    pub(super) fn approves(&self) -> bool {
+        self.point.simulation.columns().iter().any(|column| column.metric == FALSE_APPROVAL)
     }
 
     pub(super) fn size(&self) -> u32 {
@@ -160,8 +276,7 @@ impl Lineup {
     /// The best agent, and its substitute: the next best, and among equals one with another provider.
     pub(super) fn best_two(&self) -> [NodeId; 2] {
         let agents = &self.team.agents;
-        let mut places = Vec::from_iter(0..agents.len());
-        places.sort_by(|one, other| agents[*one].rank(&agents[*other]));
+        let places = Vec::from_iter(self.team.by_rank().into_iter().map(NodeId::index));
 
         let (best, second) = (places[0], places[1]);
         let mut equals =
@@ -183,12 +298,23 @@ impl Lineup {
         Duration::from_secs((slowest + delivery * 3).as_nanos().div_ceil(1_000_000_000))
     }
 
+    /// Whether an agent can miss the deadline without a fault.
+    pub(super) fn may_be_late(&self, agent: NodeId) -> bool {
+        let own = &self.team.agents[agent.index()];
+        let is_slow = own.thinking.as_ref().is_some_and(|it| it.span().max >= self.deadline());
+        let workload = self.point.resolved()["workload"].take();
+        is_slow
+            || ["call_errors", "call_hangs", "call_retries", "answers"]
+                .iter()
+                .any(|it| workload.get(it).is_some())
+    }
+
     /// The longest time of one attempt of a call.
     pub(super) fn slowest_call(&self) -> Duration {
         self.team
             .agents
             .iter()
-            .filter_map(|agent| Some(agent.thinking?.max))
+            .filter_map(|agent| Some(agent.thinking.as_ref()?.span().max))
             .max()
             .unwrap_or_default()
     }

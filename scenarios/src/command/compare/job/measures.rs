@@ -1,6 +1,6 @@
 //! What a job measures of each run: whether its result was correct, how long it took, and what it cost.
 
-use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
+use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION, FALSE_APPROVAL, FALSE_REJECTION};
 use protocols::problem::step::{AGENT_UPDATES, LOST_UPDATES, STARVED_AGENTS};
 use sim_core::outcome::{Measure, Outcome, Verdict};
 
@@ -17,6 +17,8 @@ pub(super) const UNDECIDED: &str = "job_undecided_ratio";
 pub(super) const SPLIT: &str = "job_split_ratio";
 /// Each decision has exactly one of these outcomes.
 pub(super) const OUTCOMES: [&str; 4] = [CORRECT, WRONG, UNDECIDED, SPLIT];
+/// Whether a bad change passed, and whether a good one was refused.
+pub(super) const ERRORS: [&str; 2] = ["job_bad_passed_ratio", "job_good_refused_ratio"];
 /// The milliseconds until a decision that counts.
 pub(super) const TIME: &str = "job_time";
 pub(super) const COST: &str = "job_cost";
@@ -62,6 +64,9 @@ impl Observer for Measures<'_> {
             || outcome.verdict == Verdict::Unsafe;
         let is_split = outcome.breaches.iter().any(|breach| breach.property == AGREEMENT);
         all.extend(value(outcome, "decision_ms").filter(|_| is_known).map(|time| (TIME, time)));
+        for (name, metric) in ERRORS.into_iter().zip([FALSE_APPROVAL, FALSE_REJECTION]) {
+            all.extend(value(outcome, metric).map(|error| (name, error)));
+        }
 
         let is_wanted = match (self.favourite, value(outcome, "right_ratio")) {
             (_, Some(right)) => right > 0.0,

@@ -6,7 +6,7 @@ use reports::plot::{Frame, Size};
 use sim_core::digest::Digest;
 
 use super::grid::Grid;
-use super::{HELP, chart, screen};
+use super::{HELP, chart, frontier, screen};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
@@ -28,7 +28,8 @@ pub(super) fn write(
     if let Some(file) = &args.keep.chart {
         // One column of a paper is too narrow for three panels.
         let frame = Frame { size: Size::SCREEN, ..Frame::default() };
-        let picture = chart::of(grid).picture("chart", frame)?;
+        let picture =
+            frontier::chart(grid).unwrap_or_else(|| chart::of(grid)).picture("chart", frame)?;
         let nothing = || Error::Nothing {
             message: "no run has a value for the chart".into(),
             next: HELP.into(),
@@ -55,9 +56,10 @@ fn page(
     let id = Digest::of(&(results::id(plan), plan.seeds.to_string())) >> 32;
     let folder = pictures::folder(args, &format!("{id:08x}"))?;
 
+    let (frontier, outcomes) = (frontier::chart(grid), chart::of(grid));
     let brief = Brief {
         screen: screen::of(grid),
-        chart: chart::of(grid),
+        chart: frontier.clone().unwrap_or_else(|| outcomes.clone()),
         command: command.to_owned(),
         ..Brief::default()
     };
@@ -68,6 +70,14 @@ fn page(
         caveats: &[],
         failures: &[],
     })?;
+    if frontier.is_some()
+        && let Some(figure) = reports::save_for_page(folder.dir(), "outcomes", |frame| {
+            outcomes.picture("outcomes", frame)
+        })?
+    {
+        page.heading("What do faults do to each design?");
+        page.figure(&figure)?;
+    }
     page.heading("What was assumed?");
     page.list(&screen::assumed(grid));
 

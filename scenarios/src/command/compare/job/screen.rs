@@ -34,13 +34,24 @@ pub(super) fn of(grid: &Grid<'_>) -> Screen {
         screen.add(Block::Table { kept: rows[0].len(), rows });
     }
 
-    let mut notes = Vec::from_iter(columns.iter().filter_map(|column| worst_cases(grid, column)));
+    let mut notes = super::frontier::notes(grid);
+    notes.extend(columns.iter().filter_map(|column| worst_cases(grid, column)));
     notes.extend(if grid.lineup.job == Job::Decision {
         [hidden_harm(grid), of_decision(grid)].concat()
     } else {
         of_shared_state(grid)
     });
     let runs = grid.runs();
+    let fewer = grid.rows.iter().filter(|row| row.cells[0].result.runs() < runs);
+    let fewer = Vec::from_iter(
+        fewer.map(|it| format!("{} {}", it.coordinator.name, it.cells[0].result.runs())),
+    );
+    if !fewer.is_empty() {
+        notes.push(format!(
+            "In so large a team, some designs get fewer runs: {}. `seeds` sets them for all.",
+            fewer.join(", ")
+        ));
+    }
     notes.push(format!(
         "± is a 95 % confidence interval. 0 % and 100 % describe {runs} runs, and up to {} % of other runs may differ.",
         crate::output::verdict::unseen_percent(runs)
@@ -66,14 +77,23 @@ pub(super) fn setup(grid: &Grid<'_>) -> String {
 
 fn table(grid: &Grid<'_>, column: &Column) -> Vec<Vec<String>> {
     let [cost_metric, cost] = grid.lineup.cost;
+    let (mut shares, approves) = (grid.outcomes(), grid.lineup.approves());
+    if approves {
+        // The two errors have different costs, which a share of wrong decisions would average away.
+        shares.splice(1..3, ["bad passed", "good refused"].map(str::to_owned));
+    }
+
     let mut rows = vec![
-        [vec![column.name.clone()], grid.outcomes(), vec!["time".to_owned(), cost.to_owned()]]
-            .concat(),
+        [vec![column.name.clone()], shares, vec!["time".to_owned(), cost.to_owned()]].concat(),
     ];
     for row in &grid.rows {
         let cell = &row.cells[column.place];
-        let mut texts = vec![row.coordinator.name.to_owned()];
-        texts.extend(cell.shares.iter().copied().map(share));
+        let mut shares = cell.shares.clone();
+        if approves {
+            shares.splice(1..3, cell.errors());
+        }
+        let mut texts = vec![row.coordinator.name.clone()];
+        texts.extend(shares.into_iter().map(share));
         texts.extend([in_unit(TIME, cell.time), in_unit(cost_metric, cell.cost)]);
         rows.push(texts);
     }
@@ -99,8 +119,8 @@ fn worst_cases(grid: &Grid<'_>, column: &Column) -> Option<String> {
             (strategy, target) => strategy.or(target.map(String::as_str))?.to_owned(),
         };
         match cases.iter_mut().find(|(known, _)| *known == words) {
-            Some((_, names)) => names.push(row.coordinator.name),
-            None => cases.push((words, vec![row.coordinator.name])),
+            Some((_, names)) => names.push(&row.coordinator.name),
+            None => cases.push((words, vec![&row.coordinator.name])),
         }
     }
 
@@ -148,7 +168,7 @@ fn hidden_harm(grid: &Grid<'_>) -> Vec<String> {
         .team
         .agents
         .iter()
-        .filter(|agent| agent.thinking.is_some_and(|it| it.min >= deadline));
+        .filter(|agent| agent.thinking.as_ref().is_some_and(|it| it.span().min >= deadline));
     let late = Vec::from_iter(late.map(|agent| clean(&agent.name)));
     notes
         .extend((!late.is_empty()).then(|| format!("{} can never meet the deadline.", and(&late))));
@@ -176,6 +196,8 @@ fn of_decision(grid: &Grid<'_>) -> Vec<String> {
     };
     let tie = if own("tie").as_deref() == Some("first") {
         "A tie goes to the first option."
+    } else if lineup.breaks_ties() {
+        "The orchestrator gives a tie to its best agent."
     } else {
         "A tie is undecided."
     };
@@ -189,11 +211,15 @@ fn of_decision(grid: &Grid<'_>) -> Vec<String> {
         format!(" It does not use your {}.", and(&ignored))
     };
     vec![
-        format!("The single agent is {best}. Its substitute {substitute} is asked after {deadline} without an answer."),
+        format!("The single agent is {best}. Its substitute {substitute} is asked when that call fails, or after {deadline} without an answer."),
         format!("{rules} {tie}{weights}"),
-        "No fault hits the code that orchestrates or asks the substitute: if it failed, nothing would be decided. The other designs need no such part.".to_owned(),
+        "No fault hits your code that asks the agents: if it failed, nothing would be decided. The vote, Byzantine agreement and the consensus builder need no such part.".to_owned(),
         format!("The consensus builder needs two thirds of the ballots, and {} facilitates first.{ignored}", lineup.name(NodeId(0))),
-        "A fault hits each kind of agent in turn. A row has the outcomes of the worst case, and the highest time and cost.".to_owned(),
+        if lineup.team.kinds().len() > super::lineup::MOST_KINDS {
+            "A fault hits the best agent, or in a design that was searched the one that matters most.".to_owned()
+        } else {
+            "A fault hits each kind of agent in turn, and in a design that was searched those that matter most. A row has the outcomes of the worst case, and the highest time and cost.".to_owned()
+        },
     ]
 }
 
@@ -201,7 +227,7 @@ fn of_shared_state(grid: &Grid<'_>) -> Vec<String> {
     let mut notes = Vec::new();
     for row in grid.rows.iter().filter(|row| row.cells[0].starved > 0.0) {
         let (name, starved, size) =
-            (row.coordinator.name, row.cells[0].starved, grid.lineup.size());
+            (&row.coordinator.name, row.cells[0].starved, grid.lineup.size());
         notes.push(format!(
             "Under {name}, {starved} of {size} agents get no update through, in any run."
         ));
@@ -228,7 +254,11 @@ fn of_shared_state(grid: &Grid<'_>) -> Vec<String> {
 }
 
 pub(super) fn assumed(grid: &Grid<'_>) -> Vec<String> {
-    const SHARED: [&str; 7] = [
+    const SHARED: [&str; 11] = [
+        "workload.truth.source",
+        "workload.bad_changes",
+        "workload.retry_after",
+        "workload.thinking.tail",
         "network.latency",
         "team",
         "workload.provider",
@@ -241,11 +271,9 @@ pub(super) fn assumed(grid: &Grid<'_>) -> Vec<String> {
     let mut assumed = lineup.assumed.clone();
 
     let load = lineup.point.resolved()["workload"].take();
-    if let Some(correlation) = load["truth"]["correlation"].as_str() {
-        assumed.push(format!("{} options", load["options"].as_array().map_or(0, Vec::len)));
-        assumed.extend(
-            (correlation == "0%").then(|| "agents err independently (correlation=0%)".to_owned()),
-        );
+    assumed.extend(load.get("truth").map(|_| format!("{} options", lineup.options)));
+    if lineup.job == Job::Decision && lineup.team.providers().is_empty() {
+        assumed.push("no provider fails (provider=a,a,b tries that)".to_owned());
     }
     assumed.extend(
         load["default"]
