@@ -236,7 +236,7 @@ pub(crate) const KEYS: [&str; 46] = [
 ];
 
 /// Settings that take a list: `a,b` is one value of them, and `a,b;a,c` are two.
-pub(crate) const LISTS: [&str; 31] = [
+pub(crate) const LISTS: [&str; 34] = [
     "team",
     "workload.truth.competence",
     "workload.values",
@@ -250,6 +250,9 @@ pub(crate) const LISTS: [&str; 31] = [
     "workload.provider",
     "workload.ask",
     "workload.misleading",
+    "workload.members",
+    "workload.tools",
+    "protocol.ties_to",
     "protocol.roster",
     "protocol.voters.weights",
     "protocol.voters.veto",

@@ -1,6 +1,7 @@
 //! The columns of a first screen, and what each shows of some runs.
 
 use protocols::problem::decision::DECIDED_OPTION;
+use protocols::problem::decision::{FALSE_APPROVAL, FALSE_REJECTION};
 use protocols::problem::register::{LINEARIZABILITY, REGULARITY};
 use records::aggregate::Aggregate;
 use records::outage::{CLIENT_OUTAGE, OUTAGE, UNAVAILABLE};
@@ -113,6 +114,14 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         let has_samples = !answers.table().models.is_empty();
         columns.retain(|column| !has_samples || column.metric != "best_agent_right_ratio");
     }
+    // The sentence names the baseline, so the cost comes before it where the screen is narrow.
+    columns.sort_by_key(|it| point.answers.is_none() && it.metric == "best_agent_right_ratio");
+    // Of a table that is cut to the screen's width, the two errors must remain. They say more than their sum.
+    if point.answers.is_none()
+        && let Some(first) = columns.iter().position(|it| it.metric == FALSE_APPROVAL)
+    {
+        columns[1..first + 2].rotate_right(2);
+    }
     if has_default(point) {
         let open = columns.iter_mut().filter(|column| column.metric == UNDECIDED);
         open.for_each(|column| column.label = "by default");
@@ -140,6 +149,13 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
                 columns.insert(columns.len().min(1), Column::occasional(label, metric).as_mean());
             }
         }
+    }
+    let abandoned = Described::ABANDONED_CALLS.metric.name;
+    if point.measures(abandoned) && point.document().at("workload.call_retries").is_some() {
+        columns.insert(
+            columns.len().min(1),
+            Column::occasional("abandoned calls", abandoned).as_mean(),
+        );
     }
     if point.simulation.setup().cost.tokens.is_some() {
         columns.push(Column::occasional("tokens", "tokens_count"));
@@ -311,7 +327,12 @@ impl Cell {
         let (count, sum) = (values.len(), values.iter().sum::<f64>());
         let value = match column.metric {
             _ if values.is_empty() => return None,
-            RIGHT | UNDECIDED | "wrong_ratio" | "best_agent_right_ratio" => {
+            RIGHT
+            | UNDECIDED
+            | "wrong_ratio"
+            | "best_agent_right_ratio"
+            | FALSE_APPROVAL
+            | FALSE_REJECTION => {
                 return Some(Self::Questions { hits: sum as u64, of: count as u64 });
             }
             "tokens_count" | "price_units" => sum,

@@ -12,7 +12,7 @@ use sim_core::workload::Rate;
 use super::columns::{self, Cell, NEVER_RECOVERS, NO_OUTAGE, UNFINISHED};
 use super::estimate::is_cut_off;
 use super::evaluate::watch::Watch;
-use super::harm::{Amount, MISSED_VETO, SPLIT_VIEWS, meant, of_settings, sizes};
+use super::harm::{ABANDONED, Amount, MISSED_VETO, SPLIT_VIEWS, meant, of_settings, sizes};
 use super::outage::{Apart, LostQuorum, Waits};
 use super::overload::is_overloaded;
 use super::table::{cell, needed};
@@ -233,7 +233,7 @@ impl Experience {
         if experience.harms.is_empty() {
             experience.harms.extend(runs.violation());
         }
-        for harm in [&MISSED_VETO, &SPLIT_VIEWS] {
+        for harm in [&MISSED_VETO, &ABANDONED, &SPLIT_VIEWS] {
             if !harm.is_fallback || experience.harms.is_empty() {
                 let mut own = all.clone();
                 own.retain(|at| of_settings(&points[*at]) == Some(harm));

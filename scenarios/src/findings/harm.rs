@@ -9,6 +9,7 @@ use sim_core::fault::FaultKind::{
     Corrupt, DiskCorrupt, DiskLie, OneWay, Partition, Rollback, Wipe,
 };
 use sim_core::harm::{Count, Harm};
+use sim_core::meaning::Described;
 use sim_core::time::Duration;
 
 use crate::load::opinions::vetoed_options;
@@ -19,6 +20,13 @@ const VIEWS_UNEQUAL: &str = "views_unequal_ms";
 /// A vote guarantees to respect only the vetoes that it counted.
 pub(super) const MISSED_VETO: Harm =
     Harm::new("missed vetoes", Count::Runs(DECIDED_OPTION), "A vetoed option was decided");
+
+/// An agent that gives up on a call leaves out the work that needed it.
+pub(super) const ABANDONED: Harm = Harm::new(
+    "abandoned calls",
+    Count::Runs(Described::ABANDONED_CALLS.metric.name),
+    "Work was left out because its calls failed",
+);
 
 /// Members that a partition keeps from meeting declare nobody dead, so no other harm shows it.
 pub(super) const SPLIT_VIEWS: Harm = Harm::new(
@@ -34,6 +42,11 @@ pub(super) fn of_settings(point: &Point) -> Option<&'static Harm> {
     if point.entry.name == "voting" && point.answers.is_none() {
         let config = json!(point.simulation.config());
         return config["rule"].as_str()?.contains("veto(").then_some(&MISSED_VETO);
+    }
+    if point.measures(Described::ABANDONED_CALLS.metric.name)
+        && point.document().at("workload.call_retries").is_some()
+    {
+        return Some(&ABANDONED);
     }
     let faults = &point.simulation.setup().faults;
     let is_cut = faults.iter().any(|spec| [Partition, OneWay].contains(&spec.fault.kind()));

@@ -2,6 +2,7 @@
 
 use protocols::problem::bargain::AGREED_OUTCOME;
 use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
+use protocols::problem::job;
 use records::aggregate::Aggregate;
 use records::outage::{
     CLIENT_OUTAGE, FAILED_KINDS, FAILED_SHARE, OUTAGE, UNAVAILABLE, USUAL_LATENCY, VOTERS,
@@ -37,6 +38,10 @@ const TAIL: &str = "decide_p99_ms";
 
 /// The fewest seeds of the row without faults.
 const FEW_SEEDS: u64 = 5;
+
+/// The bad changes that the best agent alone passes, and the good ones that it refuses.
+pub(crate) const ERRORS_OF_BEST: [&str; 2] =
+    ["best_agent_false_approval_ratio", "best_agent_false_rejection_ratio"];
 
 /// The seeds of a batch of its runs.
 const BATCH: u64 = 32;
@@ -93,6 +98,12 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
     of_outcome.extend(point.is_vote().then_some(DECIDED_NODES));
     if point.measures(AGREED_OUTCOME) {
         of_outcome.extend([AGREED_OUTCOME, WELFARE[0], WELFARE[1]]);
+    }
+    if point.measures(job::DOWNTIME) {
+        of_outcome.extend(job::OF_STAGES.as_flattened().iter().chain([&job::DOWNTIME]));
+    }
+    if point.is_vote() {
+        of_outcome.extend(ERRORS_OF_BEST);
     }
     let of_load = point.simulation.workload().rate.and(Some(Metrics::CARRIED));
     let all = measured.map(|column| column.metric).chain(of_service).chain(named).chain(of_outcome);

@@ -326,6 +326,10 @@ impl Derivation<'_> {
     /// Agents that make requests one after the other make one model call at a time. Where each makes one request,
     /// timeouts follow from `ready_after`, so it spans the times that single agents think.
     fn thinking(&mut self) {
+        // The runner of a pipeline makes its calls after the request.
+        if self.entry.problem == crate::team::pipeline::JOB {
+            return;
+        }
         let trial = self.has("workload.thinking").then(|| self.trial(SIZES[0] + 1)).flatten();
         if let Some(workload) = trial.as_ref().map(|it| it.workload())
             && !ASKED_ONCE.contains(&self.entry.problem)
@@ -348,8 +352,8 @@ impl Derivation<'_> {
                     .collect(),
             )
         };
-        let mut all: Vec<DurationRange> =
-            self.read("workload.thinking").or_else(recorded).unwrap_or_default();
+        let written = self.has("workload.thinking").then(|| crate::team::calls::spans(self.root));
+        let mut all: Vec<DurationRange> = written.or_else(recorded).unwrap_or_default();
         if self.entry.problem == "rumour" {
             // Only the agent that has the news thinks.
             all.truncate(1);

@@ -52,7 +52,12 @@ const OF_AGENTS: [&str; 12] = [
 ];
 
 /// The other words that give a team or its faults.
-const OF_TEAMS: [&str; 11] = [
+const OF_TEAMS: [&str; 16] = [
+    "panel",
+    "cascade",
+    "bad_changes",
+    "passing",
+    "ties_to",
     AGENTS,
     "team",
     "nodes",

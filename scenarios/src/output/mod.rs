@@ -8,6 +8,7 @@ pub(crate) mod check;
 pub(crate) mod outcome;
 pub(crate) mod verdict;
 pub(crate) mod panels;
+mod stages;
 pub mod answer;
 pub(crate) mod extra_runs;
 pub(crate) mod markdown;

@@ -7,6 +7,7 @@ use protocols::problem::decision::{Answers, THEN};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use sim_core::call_time::CallTime;
 use sim_core::id::NodeId;
 use sim_core::rng::Ratio;
 use sim_core::settings::{Settings, Value};
@@ -30,7 +31,7 @@ pub(crate) struct Agent {
     /// Name in targets, screens and charts.
     pub(crate) name: String,
     /// Time of one model call; default: none.
-    pub(crate) thinking: Option<DurationRange>,
+    pub(crate) thinking: Option<CallTime>,
     /// Tokens of one model call; default: 0.
     pub(crate) tokens: Option<u64>,
     /// Price of one model call in any currency; default: 0.
@@ -60,7 +61,7 @@ impl Agent {
                     - agent.call_hangs.map_or(0.0, Ratio::as_f64),
                 -agent.price.unwrap_or(0.0),
                 -(agent.tokens.unwrap_or(0) as f64),
-                -agent.thinking.map_or(0.0, |time| time.max.as_millis_f64()),
+                -agent.thinking.as_ref().map_or(0.0, |time| time.span().max.as_millis_f64()),
             ]
         };
         merits(other).partial_cmp(&merits(self)).unwrap_or(Ordering::Equal)
@@ -147,6 +148,13 @@ impl Team {
         self.keys_of_file.iter().any(|known| known == key)
     }
 
+    /// Its agents, from the best.
+    pub(crate) fn by_rank(&self) -> Vec<NodeId> {
+        let mut places = Vec::from_iter(0..self.agents.len());
+        places.sort_by(|one, other| self.agents[*one].rank(&self.agents[*other]));
+        places.into_iter().map(|place| NodeId(place as u32)).collect()
+    }
+
     /// Whether some ballots weigh more than others.
     pub(crate) fn is_weighted(&self) -> bool {
         let weight = |agent: &Agent| agent.weight.unwrap_or(1.0);
@@ -215,7 +223,10 @@ fn recorded(answers: &Answers, place: usize) -> Agent {
     Agent {
         name: table.agents[place].clone(),
         competence: (graded > 0).then(|| Ratio::new(answers.right(place) as u64, graded)),
-        thinking: times().min().zip(times().max()).map(|(min, max)| DurationRange { min, max }),
+        thinking: times()
+            .min()
+            .zip(times().max())
+            .map(|(min, max)| DurationRange { min, max }.into()),
         ..Agent::default()
     }
 }

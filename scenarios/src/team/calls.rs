@@ -2,6 +2,7 @@
 
 use serde_json::json;
 use sim_core::call_failures::CallFailures;
+use sim_core::call_time::CallTime;
 use sim_core::settings::{Origin, Settings};
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
@@ -34,17 +35,19 @@ const FEW_STEPS: (&str, u64, Duration) = ("a few steps", 3, Duration::from_secs(
 
 /// The longest time of a model call that a document sets, with the usual number of retries; zero if it sets none.
 pub(crate) fn slowest_call(root: &Settings) -> Duration {
-    with_retries(slowest_attempt(root), root)
+    longest_call(slowest_attempt(root), None, root)
 }
 
-/// How long a call can take that takes `attempt` if it succeeds at once.
-fn with_retries(attempt: Duration, root: &Settings) -> Duration {
-    let retries = root.at(CALL_RETRIES).and_then(|it| it.read().ok());
+/// How long a call can take that takes `attempt` if it succeeds at once, with these `retries` or else those of the document.
+pub(super) fn longest_call(attempt: Duration, retries: Option<u32>, root: &Settings) -> Duration {
+    let retries = retries.or(root.at(CALL_RETRIES).and_then(|it| it.read().ok()));
     let retries = u64::from(retries.unwrap_or(CallFailures::RETRIES));
     let mut longest = attempt;
-    if ["workload.call_errors", "workload.call_hangs"].iter().any(|path| root.at(path).is_some()) {
-        let timeout = root.at(CALL_TIMEOUT).and_then(|it| it.read().ok()).unwrap_or_default();
-        longest = times(attempt.max(timeout), retries + 1);
+    let timeout: Option<Duration> = root.at(CALL_TIMEOUT).and_then(|it| it.read().ok());
+    let can_fail =
+        ["workload.call_errors", "workload.call_hangs"].iter().any(|it| root.at(it).is_some());
+    if can_fail || timeout.is_some_and(|timeout| timeout < attempt) {
+        longest = times(timeout.unwrap_or(attempt), retries + 1);
     }
 
     let providers = super::providers::read(root);
@@ -52,6 +55,10 @@ fn with_retries(attempt: Duration, root: &Settings) -> Duration {
         // An outage can break off one attempt just before its end.
         let broken = providers.down_at.map_or(Duration::ZERO, |at| at.min(attempt));
         longest = longest + broken + providers.longest_pauses(retries);
+    }
+    if providers.retry_after == Some(true) {
+        longest =
+            longest + times(super::providers::pace(root)[1] + Duration::from_secs(1), retries);
     }
     longest.min(Duration::LONGEST)
 }
@@ -61,7 +68,7 @@ pub(crate) fn readiness(thinking: DurationRange, root: &Settings) -> DurationRan
     let turns = root.at("workload.ask").map_or(0, |it| items(it).len() as u64);
     let pause =
         root.at("workload.ask_next_after").and_then(|it| it.read().ok()).unwrap_or_default();
-    let max = with_retries(thinking.max, root) + times(pause, turns.saturating_sub(1));
+    let max = longest_call(thinking.max, None, root) + times(pause, turns.saturating_sub(1));
 
     // An agent that is refused or not asked takes no time to think.
     let can_abstain = turns > 0 || super::providers::read(root).can_refuse();
@@ -73,8 +80,13 @@ pub(crate) fn readiness(thinking: DurationRange, root: &Settings) -> DurationRan
 
 /// The longest time of a model call that succeeds at once.
 pub(crate) fn slowest_attempt(root: &Settings) -> Duration {
-    let all = root.at("workload.thinking").and_then(|it| it.read::<Vec<DurationRange>>().ok());
-    all.into_iter().flatten().map(|range| range.max).max().unwrap_or_default()
+    spans(root).into_iter().map(|range| range.max).max().unwrap_or_default()
+}
+
+/// By agent: from its fastest such call to its slowest.
+pub(crate) fn spans(root: &Settings) -> Vec<DurationRange> {
+    let all = root.at("workload.thinking").and_then(|it| it.read::<Vec<CallTime>>().ok());
+    all.iter().flatten().map(CallTime::span).collect()
 }
 
 /// Gives the fault of a use case the time of some steps.
@@ -91,12 +103,27 @@ pub(super) fn fit_faults(case: &mut Case<'_>) {
 }
 
 pub(super) fn describe_calls(case: &mut Case<'_>) {
-    let entry = case.entry;
     limit_calls(case);
-    if entry.problem != "decision" && case.root.at(CALL_RETRIES).is_some() {
-        let label = "remove this: other calls are repeated until they succeed";
-        refuse(case, CALL_RETRIES, "only a voter can give up on a call".to_owned(), label);
+    let timed = ["workload.rate", "workload.operations"].into_iter().find(|path| {
+        case.root.at(path).is_some_and(|it| it.value != sim_core::settings::Value::List(Vec::new()))
+    });
+    if let Some(path) =
+        timed.filter(|_| case.entry.problem != "decision" && case.root.at(CALL_RETRIES).is_some())
+    {
+        let title = format!("`{path}` fixes the requests, so no agent can give up on one");
+        refuse(case, CALL_RETRIES, title, "remove one of the two");
     }
+
+    let all = case.root.at("workload.thinking").and_then(|it| it.read::<Vec<CallTime>>().ok());
+    if all.iter().flatten().any(|time| time.range().is_none()) {
+        let slowest = spoken(slowest_attempt(case.root).as_millis_f64());
+        case.remark("workload.thinking.tail", format!("the slowest call takes {slowest} (p99.99)"));
+    }
+}
+
+/// Whether the agents of a case repeat a call only so often, even if it does not say so.
+pub(super) fn gives_up(case: &Case<'_>) -> bool {
+    ["decision", super::pipeline::JOB].contains(&case.entry.problem)
 }
 
 fn assume_timeout(case: &mut Case<'_>, (path, what): (&str, &str), awaited: Duration) {
@@ -120,6 +147,9 @@ fn limit_calls(case: &mut Case<'_>) {
         "workload.call_hangs",
         "workload.rate_limit",
         "workload.rate_limits",
+        "workload.token_limit",
+        "workload.token_limits",
+        CALL_TIMEOUT,
         super::providers::DOWN,
     ]
     .into_iter()
@@ -140,13 +170,19 @@ fn limit_calls(case: &mut Case<'_>) {
         assume_timeout(case, (CALL_TIMEOUT, "calls time out"), slowest);
     }
     let timeout: Option<Duration> = case.root.at(CALL_TIMEOUT).and_then(|it| it.read().ok());
-    if timeout.is_some_and(|timeout| timeout < slowest) {
+    let Some(timeout) = timeout.filter(|timeout| *timeout < slowest) else { return };
+    if gives_up(case) {
+        let retries = CallFailures::RETRIES;
+        case.assume(CALL_RETRIES, &json!(retries), &format!("call_retries={retries}"));
+    } else if let Some(span) =
+        spans(case.root).into_iter().find(|it| it.min >= timeout && it.max > timeout)
+        && case.root.at(CALL_RETRIES).is_none()
+    {
         let title = format!(
-            "`call_timeout` is less than the slowest call, {}",
-            spoken(slowest.as_millis_f64())
+            "`call_timeout` cuts off every call of an agent, whose fastest takes {}",
+            spoken(span.min.as_millis_f64())
         );
-        let label = "`thinking` is the time of the calls that end; give the share of the others as call_hangs=5%";
-        refuse(case, CALL_TIMEOUT, title, label);
+        refuse(case, CALL_TIMEOUT, title, "raise this, or limit the attempts with call_retries=2");
     }
 }
 

@@ -2,11 +2,12 @@
 
 use protocols::algorithms::election::OPTIONS_MAX;
 use serde_json::{Value as Json, json};
+use sim_core::call_time::CallTime;
 use sim_core::id::NodeId;
 use sim_core::rng::Ratio;
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
-use sim_core::time::{Duration, DurationRange};
+use sim_core::time::DurationRange;
 
 use super::agents::{Agent, Team};
 use super::names::Names;
@@ -25,7 +26,12 @@ pub(super) fn seat(team: &Team, case: &mut Case<'_>) -> Result<(), Vec<Diagnosti
     let entry = case.entry;
     let own: Vec<String> = team.agents.iter().map(|agent| agent.name.clone()).collect();
     let named_at = case.root.get(TEAM).map(|written| written.origin);
+    let is_pipeline = entry.problem == super::pipeline::JOB;
     match named_at {
+        _ if is_pipeline => {
+            case.stop_at_errors()?;
+            super::pipeline::seat(team, case);
+        }
         Some(origin) => {
             case.stop_at_errors()?;
             *case.names = Names::of(&own, entry);
@@ -220,8 +226,8 @@ fn describe(team: &Team, case: &mut Case<'_>, origin: Origin) {
     }
 }
 
-fn thinking(agent: &Agent) -> DurationRange {
-    agent.thinking.unwrap_or(DurationRange::exactly(Duration::ZERO))
+fn thinking(agent: &Agent) -> CallTime {
+    agent.thinking.clone().unwrap_or(CallTime::INSTANT)
 }
 
 /// Gives each worker of a lease its own time for a job. Returns `false` if the team has none, or one time replaces them.
@@ -234,14 +240,17 @@ fn time_workers(team: &Team, case: &mut Case<'_>, origin: Origin) -> bool {
 
     // No worker takes the general time, but the length of a run and the moments of its faults follow from it.
     let times = Vec::from_iter(team.agents.iter().map(thinking));
-    let min = times.iter().map(|it| it.min).min().unwrap_or_default();
-    let max = times.iter().map(|it| it.max).max().unwrap_or_default();
+    let min = times.iter().map(|it| it.span().min).min().unwrap_or_default();
+    let max = times.iter().map(|it| it.span().max).max().unwrap_or_default();
     case.set(TAKES, &json!(DurationRange { min, max }), origin);
     case.assume(NODES, &json!(times.len() + 1), &format!("{} workers", times.len()));
 
-    if times.iter().any(|time| *time != times[0]) {
+    if times.iter().any(|time| *time != times[0] || time.range().is_none()) {
         for (worker, time) in (1..).map(NodeId).zip(times) {
-            case.set_default(&format!("protocol.workers.{worker}.takes"), &json!(time));
+            case.set_default(
+                &format!("protocol.workers.{worker}.takes"),
+                &json!(time.as_latency()),
+            );
         }
     }
     true

@@ -8,6 +8,9 @@ mod nodes;
 mod give;
 pub(crate) mod calls;
 pub(crate) mod providers;
+mod turns;
+mod changes;
+pub(crate) mod pipeline;
 pub(crate) mod liars;
 pub(crate) mod roles;
 
@@ -69,6 +72,7 @@ pub(crate) fn give(
     fit_example: impl FnOnce(&mut Settings),
 ) -> Result<Team, Vec<Diagnostic>> {
     give::as_lists(case.root, case.entry);
+    turns::from_panel(case);
     panel::seat_panel(case)?;
     let team = Team::read(case.root, case.entry, case.errors);
     give::seat(&team, case)?;
@@ -76,6 +80,12 @@ pub(crate) fn give(
 
     providers::describe(&team, case);
     calls::describe_calls(case);
+    if case.entry.problem == pipeline::JOB {
+        pipeline::describe(case);
+    }
+    if case.entry.problem == "decision" {
+        turns::describe(&team, case);
+    }
     if case.is_use_case {
         calls::fit_faults(case);
     }
@@ -93,4 +103,7 @@ pub(crate) fn assume_conduct(team: &Team, case: &mut Case<'_>) {
 pub(crate) fn cast_roles(team: &Team, case: &mut Case<'_>) {
     liars::choose_required(team, case);
     roles::assign_roles(case);
+    if case.entry.problem == "decision" {
+        changes::describe(case);
+    }
 }

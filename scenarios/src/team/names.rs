@@ -18,6 +18,7 @@ pub(crate) const CONTROLLER: &str = "controller";
 pub(crate) fn services(entry: &Entry) -> [&'static [&'static str]; 2] {
     match entry.problem {
         "work" => [&["keeper"], &[]],
+        super::pipeline::JOB => [&["runner"], &[]],
         "secure_messaging" => [&[], &["authority", "keeper", "broker"]],
         _ => [&[], &[]],
     }

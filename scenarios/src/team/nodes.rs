@@ -51,7 +51,7 @@ pub(super) fn seat_controller(case: &mut Case<'_>, entry: &Entry) {
 const TARGETS: [&str; 5] = ["target", "from", "to", "groups", "against"];
 
 /// The other settings that name nodes in their text.
-const WITH_NODES: [&str; 13] = [
+const WITH_NODES: [&str; 14] = [
     "network.witness",
     "protocol.voters",
     "protocol.nosync",
@@ -60,6 +60,7 @@ const WITH_NODES: [&str; 13] = [
     "protocol.read",
     "protocol.write",
     "protocol.roster",
+    "protocol.ties_to",
     "protocol.voters.veto",
     "workload.client_placement",
     "workload.conduct",

@@ -24,7 +24,7 @@ pub(crate) const SAMPLES: &str = "#*";
 pub(crate) const ALL: &str = "all";
 /// What needs several agents, and so is left out of the row of one alone.
 pub(crate) const OF_SEVERAL: [(&str, &[&str]); 2] = [
-    ("protocol", &["voters", "roster", "quorum", "collector"]),
+    ("protocol", &["voters", "roster", "quorum", "collector", "ties_to"]),
     ("workload", &["conduct", "deviants", "confidence", "ask", "misleading"]),
 ];
 
@@ -88,7 +88,12 @@ pub(super) fn seat_panel(case: &mut Case<'_>) -> Result<(), Vec<Diagnostic>> {
                 .all(|key| entry_mut(fault, key).is_none_or(seat_all))
         });
     }
-    at_mut(case.root, "workload.ask").map(seat_all);
+    if let Some(ask) = at_mut(case.root, "workload.ask") {
+        let groups = items_mut(ask).iter_mut().filter(|it| matches!(it.value, Value::List(_)));
+        groups.for_each(|group| _ = seat_all(group));
+        seat_all(ask);
+    }
+    at_mut(case.root, "protocol.ties_to").map(seat_all);
     if let Some(protocol) = entry_mut(case.root, "protocol") {
         entry_mut(protocol, "roster").map(seat_all);
         if let Some(voters) = entry_mut(protocol, "voters") {

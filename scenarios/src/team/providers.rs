@@ -8,7 +8,7 @@ use sim_core::setup::Setup;
 use sim_core::time::Duration;
 use sim_core::workload::Workload;
 
-use super::calls::{refuse, slowest_attempt};
+use super::calls::{gives_up, refuse, slowest_attempt};
 use super::{Case, Team};
 use crate::base::diagnostic::clean;
 use crate::base::numbers::{spoken, times};
@@ -47,9 +47,55 @@ pub(crate) fn pace(root: &Settings) -> [Duration; 2] {
     const PERIODS: u64 = 10;
 
     let providers = read(root);
-    let limits = || providers.rate_limits.values().chain(&providers.rate_limit);
-    [limits().map(|it| it.period() * PERIODS).max(), limits().map(|it| it.interval()).max()]
-        .map(Option::unwrap_or_default)
+    let of_calls = providers.rate_limits.values().chain(&providers.rate_limit).map(|it| (it, 1));
+    let most = tokens(root).into_iter().max().unwrap_or(0);
+    let of_tokens =
+        providers.token_limits.values().chain(&providers.token_limit).map(|it| (it, most));
+    let limits = Vec::from_iter(of_calls.chain(of_tokens));
+    [
+        limits.iter().map(|(limit, _)| limit.period() * PERIODS).max(),
+        limits.iter().map(|(limit, units)| limit.time_for(*units)).max(),
+    ]
+    .map(Option::unwrap_or_default)
+}
+
+/// How long the limits of a document may delay the last of so many calls that begin together; zero without limits.
+pub(crate) fn longest_queue(root: &Settings, calls: u64) -> Duration {
+    /// By this retry, pauses have stopped growing.
+    const RETRIES: u64 = 7;
+
+    let (providers, [_, between_calls]) = (read(root), pace(root));
+    let last_pause = providers.longest_pauses(RETRIES);
+    if providers.has_limits() { times(between_calls, calls) + last_pause } else { Duration::ZERO }
+}
+
+fn tokens(root: &Settings) -> Vec<u64> {
+    root.at("workload.tokens").and_then(|it| it.read().ok()).unwrap_or_default()
+}
+
+/// A limit on tokens needs their number, and never admits a call that is larger than itself.
+fn refuse_large_calls(team: &Team, providers: &Providers, case: &mut Case<'_>) {
+    let path = if providers.token_limit.is_some() {
+        "workload.token_limit"
+    } else {
+        "workload.token_limits"
+    };
+    let (tokens, is_limited) = (tokens(case.root), case.root.at(path).is_some());
+    let are_recorded = team.answers.as_ref().is_some_and(|it| !it.table().tokens.is_empty());
+    if is_limited && tokens.is_empty() && !are_recorded {
+        let title = "a limit on tokens needs the tokens of a call".to_owned();
+        return refuse(case, path, title, "add a number such as tokens=2000");
+    }
+
+    for (agent, size) in tokens.iter().cycle().take(tokens.len().max(team.agents.len())).enumerate()
+    {
+        if let [_, Some(limit)] = providers.limits_of(agent)
+            && *size > limit.burst()
+        {
+            let title = format!("a call of {size} tokens never fits a limit of {limit}");
+            return refuse(case, path, title, "raise this, or make the calls smaller");
+        }
+    }
 }
 
 pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
@@ -60,6 +106,7 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
     }
     refuse_strangers(team, &providers, case);
     refuse_other_loads(&providers, case);
+    refuse_large_calls(team, &providers, case);
 
     if providers.provider.is_empty() && providers.can_refuse() {
         case.remark("workload.provider", "all agents share one provider".to_owned());
@@ -68,13 +115,19 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
     case.assume(BACKOFF, &json!(Providers::BACKOFF), &format!("retries back off from {backoff}"));
     case.assume("workload.call_jitter", &json!(true), "pauses have jitter");
 
-    if case.entry.problem == "decision" {
-        let retries = sim_core::call_failures::CallFailures::RETRIES;
-        case.assume(
-            "workload.call_retries",
-            &json!(retries),
-            &format!("a voter abstains after call_retries={retries}"),
+    if providers.has_limits() && providers.retry_after.is_none() {
+        case.remark(
+            "workload.retry_after",
+            "agents ignore Retry-After (retry_after=true)".to_owned(),
         );
+    }
+
+    if gives_up(case) {
+        let retries = sim_core::call_failures::CallFailures::RETRIES;
+        let who =
+            if case.entry.problem == "decision" { "a voter abstains" } else { "an agent gives up" };
+        let words = format!("{who} after call_retries={retries}");
+        case.assume("workload.call_retries", &json!(retries), &words);
     } else if providers.provider_down.is_some() {
         // Work that never resumes has no outage to measure.
         let some_calls = times(slowest_attempt(case.root), CALLS_AROUND_OUTAGE);
@@ -126,13 +179,19 @@ fn refuse_strangers(team: &Team, providers: &Providers, case: &mut Case<'_>) {
         .filter(|name| *name != Providers::ALL)
         .map(|name| (DOWN, name));
     let limited = providers.rate_limits.keys().map(|name| ("workload.rate_limits", name));
+    let limited =
+        limited.chain(providers.token_limits.keys().map(|name| ("workload.token_limits", name)));
     for (path, name) in down.chain(limited).filter(|(_, name)| !known.contains(&name.as_str())) {
         refuse(case, path, format!("no agent has the provider `{}`", clean(name)), &label);
     }
 
     let nodes = case.root.at(super::NODES).and_then(|it| it.read::<u32>().ok());
-    let agents =
-        nodes.map(|nodes| nodes.saturating_sub(crate::base::registry::services(case.entry)));
+    let agents = match case.entry.problem {
+        super::pipeline::JOB => {
+            super::pipeline::plan(case.root).map(|it| it.members().len() as u32)
+        }
+        _ => nodes.map(|nodes| nodes.saturating_sub(crate::base::registry::services(case.entry))),
+    };
     if let Some(agents) = agents.filter(|agents| providers.provider.len() > *agents as usize) {
         let title =
             format!("`provider` has {} entries for {agents} agents", providers.provider.len());

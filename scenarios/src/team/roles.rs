@@ -38,7 +38,10 @@ pub(super) fn assign_roles(case: &mut Case<'_>) {
         "consensus-builder" if is_use_case || case.root.get(TEAM).is_some() => {
             name_experts(case, nodes);
         }
-        "secure-messaging" if is_use_case => choose_attack(case, entry, nodes),
+        "secure-messaging" if is_use_case => {
+            name_administrators(case, nodes.saturating_sub(crate::base::registry::services(entry)));
+            choose_attack(case, entry, nodes);
+        }
         _ => {}
     }
 }
@@ -131,6 +134,18 @@ fn name_experts(case: &mut Case<'_>, nodes: u32) {
     }
 }
 
+/// The rights of an agent decide which attacks it can make.
+fn name_administrators(case: &mut Case<'_>, agents: u32) {
+    let mut parts = Vec::new();
+    for (role, word) in
+        [(Role::Admin, "administrator"), (Role::Operator, "operator"), (Role::Guest, "guest")]
+    {
+        let holders = named(case, (0..agents).filter(|it| policy::role(NodeId(*it)) == role));
+        parts.extend((!holders.is_empty()).then(|| format!("{word}: {holders}")));
+    }
+    case.remark("protocol.roles", format!("roles by seat ({})", parts.join("; ")));
+}
+
 /// The node that is in a position to make the attack of a document.
 pub(crate) fn attacker(root: &Settings, agents: u32) -> String {
     let service = match root.at("protocol.attack").and_then(text_of) {
@@ -163,6 +178,10 @@ fn choose_attack(case: &mut Case<'_>, entry: &Entry, nodes: u32) {
         Some(&"broker") => "impersonation",
         Some(&"keeper") => "truncation",
         Some(_) => "policy-edit",
+        // An administrator has no rights to exceed, but it can pose as another agent.
+        None if node_number.is_some_and(|it| policy::role(NodeId(it)) == Role::Admin) => {
+            "impersonation"
+        }
         None => "overreach",
     };
     case.assume("protocol.attack", &json!(attack), &format!("attack={attack}"));

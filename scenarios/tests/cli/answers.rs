@@ -26,7 +26,13 @@ pub(crate) fn json(desk: &Desk, words: &[&str]) -> Json {
 pub(crate) fn row(screen: &str, label: &str) -> Vec<f64> {
     let lines =
         screen.lines().filter_map(|line| line.trim_start().strip_prefix(label)?.strip_prefix("  "));
-    lines.take(1).flat_map(str::split_whitespace).filter_map(|word| word.parse().ok()).collect()
+    let numbers =
+        lines.take(1).flat_map(str::split_whitespace).filter_map(|word| word.parse().ok());
+    // The two kinds of error come last.
+    let mut numbers: Vec<f64> = numbers.collect();
+    numbers
+        .truncate(numbers.len().saturating_sub(2 * usize::from(screen.contains("good refused"))));
+    numbers
 }
 
 #[test]

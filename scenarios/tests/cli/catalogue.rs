@@ -118,6 +118,7 @@ fn the_catalogue_has_the_values_of_enumerated_settings_but_for_these() {
         minimmit timeout_factor: "none"
         mysticeti submit: "all"
         mysticeti timeout_factor: "none"
+        pipeline checkpoint: "none", "call"
         primary-backup acks: "all"
         primary-backup client: "polling"
         primary-backup clients_reach: "larger-side"

@@ -106,7 +106,7 @@ fn no_text_brings_the_reader_down() {
     assert_eq!(decoded("é"), None);
 }
 
-/// The metrics of regions follow those of the problem, which has seven more than in the third release.
+/// The metrics of regions follow those of the problem, which has eleven more than in the third release.
 #[test]
 fn added_metric_does_not_shift_stored_ones() {
     let text = "protocol = \"voting\"\nregions = [\"eu\", \"us\"]\nworkload.impartial = true\n";
@@ -114,10 +114,10 @@ fn added_metric_does_not_shift_stored_ones() {
         scenarios::scenario::of_text("vote.toml", text).expect("a scenario").points.remove(0);
     let mut outcome = point.simulation.run(0);
     let count = outcome.gauges.len();
-    let added = &point.entry.metrics[point.entry.metrics.len() - 7..];
+    let added = &point.entry.metrics[point.entry.metrics.len() - 11..];
     assert_eq!(added[0].name, "condorcet_ratio");
     outcome.gauges.retain(|(metric, _)| !added.contains(metric));
-    assert_eq!(outcome.gauges.len(), count - 7);
+    assert_eq!(outcome.gauges.len(), count - 11);
     let setup = point.simulation.setup();
     let back = decode(&encode(&outcome, setup), setup, point.entry.metrics).expect("an outcome");
     assert_eq!(back.gauges, outcome.gauges);

@@ -48,7 +48,7 @@ fn a_misspelt_key_of_the_protocol_is_shown_with_the_keys_of_that_protocol() {
             8 | quorm = 3
               | ^^^^^ did you mean `quorum`?
               |
-              = note: expected one of: approval, collector, confidence, deadline, electorate, equal, fanout, filling, form, period, quorum, resend, roster, rule, strength, tie, timeout, unranked, voters
+              = note: expected one of: approval, collector, confidence, deadline, electorate, equal, fanout, filling, form, period, quorum, resend, roster, rule, strength, tie, ties_to, timeout, unranked, voters
               = help: synod explain voting lists its keys
 
             1 error. Nothing was run.

@@ -45,6 +45,8 @@ mod honoured;
 mod hostile;
 mod identity;
 mod jobs;
+mod designs;
+mod pipelines;
 mod judged;
 mod laws;
 mod keys;

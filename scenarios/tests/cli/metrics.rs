@@ -225,6 +225,7 @@ fn rare_tail_is_reported() {
 #[test]
 fn added_metrics_shift_no_stored_ones() {
     let newest = [
+        "abandoned_calls_count",
         "client_outage_ms",
         "availability_ratio",
         "outage_failed_ratio",
@@ -263,7 +264,11 @@ fn added_metrics_shift_no_stored_ones() {
         assert_eq!(back.gauges, outcome.gauges, "{kind}");
 
         // What the sixth release lacks, the seventh, and the eighth.
-        for lacking in [&newest[..], &["block_interval_ms", "finality_ms"], &["finality_ms"]] {
+        for lacking in [
+            &newest[..],
+            &["block_interval_ms", "finality_ms", "abandoned_calls_count"],
+            &["finality_ms", "abandoned_calls_count"],
+        ] {
             let mut outcome = point.simulation.run(0);
             outcome.gauges.retain(|(metric, _)| !lacking.contains(&metric.name));
             let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");

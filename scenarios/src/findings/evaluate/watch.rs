@@ -6,7 +6,7 @@ use records::outage::{self, OUTAGE};
 use sim_core::fault::{Fault, When};
 use sim_core::meaning::Described;
 use sim_core::outcome::Metrics;
-use sim_core::time::{Duration, DurationRange};
+use sim_core::time::Duration;
 
 use crate::base::numbers::spoken;
 use crate::load::expect::RPO;
@@ -164,9 +164,8 @@ fn pause(point: &Point) -> (f64, &'static str) {
     }
 
     // The clients of a closed loop stay nearly in step, so more of them do not shorten the pause.
-    let thinking: Vec<DurationRange> =
-        serde_json::from_value(point.resolved()["workload"]["thinking"].take()).unwrap_or_default();
-    let slowest = thinking.iter().map(|time| time.max).max().unwrap_or(Duration::ZERO);
+    let slowest =
+        crate::team::calls::slowest_attempt(&crate::load::point::settings(&point.resolved()));
     let key = if slowest > load.think { "thinking" } else { "think" };
     ((slowest + load.think).as_millis_f64(), key)
 }

@@ -23,6 +23,20 @@ const NODE_NUMBERS: [&str; 2] = ["protocol.first_leader", "protocol.collector"];
 /// The settings that take a size such as `784MB`. For the first, that is a value of the second.
 const SIZES: [&str; 3] = ["protocol.lag", "protocol.lag_bytes", "protocol.max_promotion_lag"];
 
+/// Puts quotes around the values of nested lists and tables, unless they are numbers.
+fn with_quotes(text: &str) -> String {
+    const MARKS: [char; 6] = ['[', ']', '{', '}', ',', '='];
+    let mut quoted = String::new();
+    for piece in text.split_inclusive(MARKS) {
+        let (word, mark) = piece.split_at(piece.trim_end_matches(MARKS).len());
+        let word = word.trim();
+        let is_bare = word.is_empty() || mark == "=" || word.parse::<u64>().is_ok();
+        quoted += &if is_bare { word.to_owned() } else { inline(&json!(word)) };
+        quoted += mark;
+    }
+    quoted
+}
+
 /// Rewrites the values of one command line.
 pub(super) struct Values<'a> {
     vocabulary: &'a Vocabulary,
@@ -129,6 +143,13 @@ impl<'a> Values<'a> {
         if path == PANEL && value == "all" && !self.inherited.contains(value) {
             *value = inline(&json!(value));
         }
+        // Groups of agents and percentiles need no quotes around their names and times.
+        if ["workload.ask", "workload.thinking", "workload.stage"].contains(&path.as_str())
+            && value.starts_with(['[', '{'])
+            && !value.contains(['"', '\''])
+        {
+            *value = with_quotes(value);
+        }
         if value.starts_with(['[', '{', '"']) || self.vocabulary.takes_text(path) {
             return;
         }
@@ -138,7 +159,12 @@ impl<'a> Values<'a> {
                 inline(&value.split(',').map(|name| json!({ "name": name, "weight": 1 })).collect())
             }
             // Its period is also the size of its burst, so `60/min` is not `1/s`.
-            path if path.starts_with("workload.rate_limit") => return,
+            path if ["workload.rate_limit", "workload.token_limit"]
+                .iter()
+                .any(|it| path.starts_with(it)) =>
+            {
+                return;
+            }
             path if NODES.contains(&path) => return,
             path if NODE_NUMBERS.contains(&path) => each_item(value, |item| self.number(item)),
             _ => each_item(value, |item| self.quantity(item)),

@@ -15,7 +15,7 @@ pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
             .label("a file with [[agent]] tables, or several names such as planner,coder")
     })?;
     // Its values keep their places, so that an error shows the line of the file.
-    let source = files.sources.add(found.shown, found.text);
+    let (folder, source) = (found.folder, files.sources.add(found.shown, found.text));
     let mut file = files.sources.parse(source).map_err(|mut errors| errors.swap_remove(0))?;
     let agents = take(&mut file, "agent");
     if let Value::Table(others) = &file.value
@@ -31,5 +31,12 @@ pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
                 .label("write [[agent]], and below it name = \"planner\""));
         }
     }
-    Ok(())
+
+    // An agent may name a file of measured times, which lies beside the file of the team.
+    let folder = folder.as_deref().or(files.folder);
+    super::read_value(
+        "team",
+        setting,
+        &mut Files { folder, find: files.find, sources: files.sources },
+    )
 }

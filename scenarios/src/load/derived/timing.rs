@@ -182,6 +182,7 @@ impl Derivation<'_> {
         let work = work.map_or(Duration::ZERO, |work| pace::slowest(&work).min(Duration::LONGEST));
         let wait = wait.max(times(work, 4));
         let wait = wait.max(self.allowed_for_split_votes());
+        let wait = wait.saturating_add(self.wait_for_providers(trial.as_ref()));
         let wait = self.read("patience").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
         let quiet = wait + Duration::from_nanos(wait.as_nanos() / 10);
 
@@ -323,6 +324,18 @@ impl Derivation<'_> {
     fn longest_wait(&self, trial: &dyn Simulation, loss: Ratio) -> Duration {
         let (timeout, period) = self.longest_times(trial);
         times(timeout, 10).max(times(period, 3)).max(self.longest_task(&Rounds::of(trial), loss))
+    }
+
+    /// How long the later rounds of a vote may wait for rate limits, if each facilitator in turn holds all rounds.
+    fn wait_for_providers(&self, trial: &dyn Simulation) -> Duration {
+        let rounds = json!(trial.config())["rounds"].as_u64();
+        let Some(rounds) = rounds.filter(|_| self.entry.name == "consensus-builder") else {
+            return Duration::ZERO;
+        };
+        let agents = u64::from(trial.setup().nodes);
+        let longest =
+            times(providers::longest_queue(self.root, agents), rounds.saturating_mul(agents));
+        longest.min(Duration::from_nanos(Duration::LONGEST.as_nanos() / 8))
     }
 
     /// The votes of Sentinels can split several times in a row. An outage that the user's limit allows is no stall.

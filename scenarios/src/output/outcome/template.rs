@@ -1,7 +1,7 @@
 //! The sentences of a scenario's `answer`, filled in with what its runs showed.
 
 use protocols::problem::bargain::AGREED_OUTCOME;
-use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION};
+use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION, FALSE_APPROVAL, FALSE_REJECTION};
 use records::outage::UNAVAILABLE;
 use reports::stats::Observation;
 use sim_core::fault::Fault;
@@ -300,8 +300,7 @@ fn loses_agents(point: &Point) -> bool {
 
 /// The shortest and the longest model call of a point.
 pub(crate) fn thinking(point: &Point) -> Option<DurationRange> {
-    let all: Vec<DurationRange> =
-        serde_json::from_value(point.resolved()["workload"]["thinking"].take()).ok()?;
+    let all = crate::team::calls::spans(&crate::load::point::settings(&point.resolved()));
     let (min, max) = (all.iter().map(|it| it.min).min()?, all.iter().map(|it| it.max).max()?);
     (!max.is_zero()).then_some(DurationRange { min, max })
 }
@@ -578,13 +577,32 @@ fn percent(share: f64) -> String {
     amount(RIGHT, share)
 }
 
+/// The two kinds of error of a team that approves or rejects, as a sentence that follows another.
+fn errors(findings: &Findings<'_>, at: usize) -> Option<String> {
+    let share = |metric: &str| {
+        let sample = Some(sample(findings, at, metric)).filter(|it| !it.is_empty())?;
+        Some(percent(sample.iter().map(|seen| seen.value).sum::<f64>() / sample.len() as f64))
+    };
+    let kinds =
+        [(FALSE_APPROVAL, "bad changes pass"), (FALSE_REJECTION, "good changes are refused")];
+
+    let mut parts = Vec::new();
+    for ((metric, words), of_best) in kinds.into_iter().zip(crate::findings::table::ERRORS_OF_BEST)
+    {
+        let alone = share(of_best).map(|it| format!(" (best one alone: {it})")).unwrap_or_default();
+        parts.extend(share(metric).map(|it| format!("{it} of the {words}{alone}")));
+    }
+    (!parts.is_empty()).then(|| format!(". {}", parts.join(", and ")))
+}
+
 fn rightness(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
     let share = |at: usize, metric| measured(findings, at, metric).value();
     let all = points.iter().rev().filter_map(|at| Some((*at, share(*at, RIGHT)?)));
     let (best, right) = all.max_by(|one, other| one.1.total_cmp(&other.1))?;
     let alone = share(best, "best_agent_right_ratio")
         .map(|it| format!("; the best one alone is right in {}", percent(it)));
-    let (alone, right) = (alone.unwrap_or_default(), percent(right));
+    let (alone, right) =
+        (alone.unwrap_or_default() + &errors(findings, best).unwrap_or_default(), percent(right));
     if points.len() > 1 {
         let values = |at: usize| {
             findings.aggregates[at]

@@ -156,6 +156,14 @@ pub(super) fn of_run(point: &Point, seed: u64) -> String {
 
 /// The agents, if all points have the same named ones.
 fn team(points: &[Point]) -> Option<String> {
+    let stages = distinct(points, |point| crate::output::stages::stages(point).len().to_string());
+    if stages != ["0"] {
+        return Some(format!(
+            "{} stage{}",
+            stages.join(", "),
+            plural(1 + u64::from(stages != ["1"]))
+        ));
+    }
     let agents = points.first().map(|point| point.derived.names.agents(point.entry))?;
     let is_shared = points.iter().all(|point| point.derived.names.agents(point.entry) == agents);
     let count = agents.len();

@@ -38,10 +38,14 @@ pub(crate) fn of(
     cause: Option<&Failure>,
     budget: Option<Budget>,
 ) -> Option<Strip> {
+    // A pipeline has one node and one answer, and its stages have a table of their own.
+    if cause.is_none() && findings.plan.points[0].entry.problem == crate::team::pipeline::JOB {
+        return None;
+    }
     let (run, pictured) = pictured::run(findings, cause, budget?)?;
     let course = &pictured.0;
     let outages = course.outages();
-    let has_agents = findings.plan.points[0].document().at("workload.thinking").is_some();
+    let has_agents = findings.plan.points[0].resolved()["workload"].get("thinking").is_some();
     let cause =
         if has_agents { "; each agent notices a fault only at its own next request" } else { "" };
     Some(Strip {

@@ -70,6 +70,10 @@ pub(crate) fn screen(
         screen.add(Block::Table { rows, kept: 1 });
         screen.say(" ", &legend);
     }
+    for rows in crate::output::stages::tables(findings) {
+        screen.gap();
+        screen.add(Block::Table { rows, kept: 4 });
+    }
     let by_samples = recorded::by_samples(findings.plan);
     if !by_samples.is_empty() {
         screen.gap();

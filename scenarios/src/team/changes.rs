@@ -1,0 +1,56 @@
+//! What a vote with a correct option assumes: how the errors of its agents go together, and how many changes are bad.
+
+use protocols::problem::decision::PASSING;
+use serde_json::json;
+use sim_core::rng::Ratio;
+
+use super::Case;
+use super::calls::refuse;
+use crate::base::diagnostic::clean;
+use crate::base::document::text_of;
+use crate::base::numbers::short;
+
+const PASSES: &str = "workload.passing";
+
+pub(super) fn describe(case: &mut Case<'_>) {
+    if case.root.at("workload.truth").is_none() {
+        return;
+    }
+    name_correlation(case);
+
+    let options: Vec<String> =
+        case.root.at("workload.options").and_then(|it| it.read().ok()).unwrap_or_default();
+    if matches!(&options[..], [only] if only.parse::<u32>().is_ok()) {
+        let title = "`options` has a single option, on which no agent can be wrong".to_owned();
+        return refuse(case, "workload.options", title, "name each option, as in options=a,b,c,d");
+    }
+    let is_usual = |name: &str| PASSING.iter().any(|usual| name.eq_ignore_ascii_case(usual));
+    let approval = case.root.at("protocol.approval").and_then(text_of).map(str::to_owned);
+    if let Some(name) = approval.filter(|name| !is_usual(name) && options.contains(name)) {
+        case.set_default(PASSES, &json!(name));
+    }
+
+    let written = case.root.at(PASSES).and_then(text_of);
+    let passing = written.or(options.iter().map(String::as_str).find(|name| is_usual(name)));
+    let is_open = ["bad_changes", "truth.option"]
+        .iter()
+        .all(|it| case.root.at(&format!("workload.{it}")).is_none());
+    if let Some(name) = passing.filter(|_| is_open && options.len() > 1) {
+        let share = short(100.0 - 100.0 / options.len() as f64);
+        let words = format!("bad_changes={share}%, for which {} is wrong", clean(name));
+        case.remark("workload.bad_changes", words);
+    }
+}
+
+/// Other models with the same correlation give a large team another accuracy.
+fn name_correlation(case: &mut Case<'_>) {
+    const PATH: &str = "workload.truth.correlation";
+    let words = match case.root.at(PATH).and_then(|it| it.read::<Ratio>().ok()) {
+        Some(share) if !share.is_never() => {
+            "correlated agents copy one shared source, which limits what a large team gains"
+        }
+        Some(_) => return,
+        None => "agents err independently (correlation=0%)",
+    };
+    case.remark("workload.truth.source", words.to_owned());
+}

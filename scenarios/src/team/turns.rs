@@ -1,0 +1,78 @@
+//! A vote that asks groups of agents in turn: the waits and the rule that such a design implies.
+
+use serde_json::json;
+use sim_core::id::NodeId;
+use sim_core::settings::{Settings, Value};
+use sim_core::time::Duration;
+
+use super::calls::{refuse, slowest_call};
+use super::panel::{CASCADE, PANEL, RULE};
+use super::{Case, Team};
+use crate::base::document::{items, take_at, text_of};
+use crate::base::numbers::{spoken, times};
+
+const ASK: &str = "workload.ask";
+const NEXT: &str = "workload.ask_next_after";
+const DEADLINE: &str = "protocol.deadline";
+
+/// Writes a panel or a cascade of agents without recorded answers as the groups that it asks.
+pub(super) fn from_panel(case: &mut Case<'_>) {
+    if case.root.at("workload.answers").is_some() || case.root.at(ASK).is_some() {
+        return;
+    }
+    for (path, later) in [(CASCADE, 1), (PANEL, 0)] {
+        let Some(written) = case.root.at(path).cloned() else { continue };
+        let Ok(names) = written.read::<Vec<String>>() else { continue };
+        if names.len() > later {
+            let (first, last) = names.split_at(names.len() - later);
+            take_at(case.root, path);
+            let groups = [first, last].into_iter().filter(|group| !group.is_empty());
+            return case.set(ASK, &groups.map(|group| json!(group)).collect(), written.origin);
+        }
+    }
+}
+
+pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
+    let turns = case.root.at(ASK).map(items).unwrap_or_default().to_vec();
+    if !turns.iter().any(|turn| matches!(turn.value, Value::List(_))) {
+        return;
+    }
+    if case.entry.name != "voting" || case.root.at("protocol.quorum").is_some() {
+        let title = "only a vote with a rule asks groups in turn".to_owned();
+        return refuse(case, ASK, title, "run consensus-voting, without a `quorum`");
+    }
+
+    // The wait leaves a second for the network.
+    let recorded = team.agents.iter().filter_map(|agent| Some(agent.thinking.as_ref()?.span().max));
+    let slowest = slowest_call(case.root).max(recorded.max().unwrap_or_default());
+    let usual = Duration::from_secs(slowest.as_nanos() / 1_000_000_000 + 2);
+    let words = |what: &str, time: Duration| format!("{what} {}", spoken(time.as_millis_f64()));
+    let deadline = case.root.at(DEADLINE).and_then(|it| it.read::<Duration>().ok());
+    let share = deadline.map(|it| Duration::from_nanos(it.as_nanos() / turns.len() as u64));
+    if turns.len() > 1 {
+        let pause = share.map_or(usual, |share| share.min(usual));
+        case.assume(NEXT, &json!(pause), &words("a silent group is given up after", pause));
+    }
+    let pause = case.root.at(NEXT).and_then(|it| it.read().ok()).unwrap_or_default();
+    let deadline = (times(pause, turns.len() as u64 - 1) + usual).min(Duration::LONGEST);
+    case.assume(DEADLINE, &json!(deadline), &words("deadline", deadline));
+
+    case.assume(RULE, &json!("plurality"), "the most frequent answer wins");
+    let is_plurality = case.root.at(RULE).and_then(text_of) == Some("plurality");
+    let has_own_rule = case.root.at("protocol.tie").is_some_and(|it| it.origin.0 != 0);
+    if is_plurality
+        && !has_own_rule
+        && team.agents.first().is_some_and(|it| it.competence.is_some())
+    {
+        let asked = turns.iter().flat_map(|turn| items(turn).iter().chain([turn]));
+        let node = |name: &Settings| text_of(name)?.parse::<NodeId>().ok();
+        let asked = Vec::from_iter(asked.filter_map(node));
+        case.assumed.retain(|it| it.path != "protocol.tie");
+        let order = team.by_rank().into_iter().filter(|agent| asked.contains(agent));
+        case.assume(
+            "protocol.ties_to",
+            &order.map(|it| json!(it)).collect(),
+            "a tie goes to the best agent",
+        );
+    }
+}
