@@ -134,7 +134,8 @@ pub(crate) fn search(
         undecided_after: 0.0,
     };
     let latency = trials.idle_latency()?;
-    trials.needs.first_latency = 2.0 * latency;
+    // Only the blocks of a log grow for many latencies before they settle.
+    trials.needs.first_latency = if point.entry.problem == "log" { 2.0 } else { 0.5 } * latency;
 
     // No rate above these is carried: with a stable leader, and if all replicas share the work.
     let (setup, load) = (point.simulation.setup(), json!(point.simulation.load()));
