@@ -30,12 +30,14 @@ pub(crate) fn plan(root: &Settings) -> Option<Plan> {
 /// Makes the agents members of the job, and its runner the only node.
 pub(super) fn seat(team: &Team, case: &mut Case<'_>) {
     let size = case.root.at(NODES).map(|it| (it.read::<u16>().unwrap_or(1), it.origin));
+    // Beside stages, one node is the runner.
+    let size = size.filter(|(count, _)| *count > 1 || case.root.at("workload.stage").is_none());
     if let Some(origin) = case.root.get(TEAM).map(|it| it.origin) {
         let names = Vec::from_iter(team.agents.iter().map(|agent| &agent.name));
         if case.root.at(MEMBERS).is_none() {
             case.set(MEMBERS, &json!(names), origin);
         }
-    } else if let Some((count @ 2.., origin)) = size.filter(|_| case.root.at(MEMBERS).is_none()) {
+    } else if let Some((count @ 1.., origin)) = size.filter(|_| case.root.at(MEMBERS).is_none()) {
         case.set(MEMBERS, &(1..=count).map(|it| format!("agent {it}")).collect(), origin);
     } else if case.root.at("workload.stage").is_none() {
         case.assume(MEMBERS, &json!(USUAL_AGENTS), &format!("agents={}", USUAL_AGENTS.join(",")));

@@ -77,6 +77,7 @@ fn a_job_aborts_at_a_limit_unless_it_waits_as_told() {
     assert_eq!(failed, 0.0);
     within(time, 156_000.0 + 5_000.0, 1_100.0);
     within(pauses, 49_000.0, 1_100.0);
+    desk.says("pipeline agents=1 thinking=5s seeds=1", 0, "1 stage ·");
     desk.says("pipeline thinking=5s tokens=20000 token_limit=10000/min", 3, "never fits");
 }
 

@@ -90,7 +90,9 @@ pub(super) fn notes(grid: &Grid<'_>) -> Vec<String> {
     let ([chosen, scored], tried) = (frontier.questions, frontier.tried);
     let how = if frontier.is_exhaustive { "all" } else { "the most promising" };
     let source = match lineup.team.answers {
-        Some(_) => format!("on {chosen} questions. All figures are of the other {scored}"),
+        Some(_) => {
+            format!("on {chosen} questions. The table has {} of the other {scored}", grid.runs())
+        }
         None => "by calculation. The table has their runs".to_owned(),
     };
     notes.push(format!("These designs were chosen among {how} {tried} {source}."));
