@@ -115,10 +115,10 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
     case.assume(BACKOFF, &json!(Providers::BACKOFF), &format!("retries back off from {backoff}"));
     case.assume("workload.call_jitter", &json!(true), "pauses have jitter");
 
-    if providers.has_limits() && providers.retry_after.is_none() {
+    if providers.has_limits() && providers.obeys_retry_after.is_none() {
         case.remark(
-            "workload.retry_after",
-            "agents ignore Retry-After (retry_after=true)".to_owned(),
+            "workload.obeys_retry_after",
+            "agents ignore Retry-After (obeys_retry_after=true)".to_owned(),
         );
     }
 

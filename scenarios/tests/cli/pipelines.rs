@@ -71,7 +71,7 @@ fn a_job_aborts_at_a_limit_unless_it_waits_as_told() {
     // The last call is admitted when the bucket has gained 26,000 tokens.
     let [failed, time, pauses] = means(
         &desk,
-        &format!("{line} retry_after=true"),
+        &format!("{line} obeys_retry_after=true"),
         ["jobs_failed_ratio", "job_ms", "stage_3_pauses_ms"],
     );
     assert_eq!(failed, 0.0);

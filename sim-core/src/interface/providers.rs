@@ -49,7 +49,7 @@ pub struct Providers {
     /// default: false. The header has the whole seconds until the limit admits that call.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "rate_limit or rate_limits or token_limit or token_limits"))]
-    pub retry_after: Option<bool>,
+    pub obeys_retry_after: Option<bool>,
     /// Provider that is down, or "all". It refuses calls, and those that are under way fail.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -81,7 +81,7 @@ impl Providers {
         "rate_limits",
         "token_limit",
         "token_limits",
-        "retry_after",
+        "obeys_retry_after",
         "provider_down",
         "down_at",
         "down_for",

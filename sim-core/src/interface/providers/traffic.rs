@@ -108,7 +108,7 @@ impl Traffic {
 
         let is_refused = refusal.is_some();
         let told = refusal.and_then(|it| it.retry_after);
-        let pause = match told.filter(|_| self.providers.retry_after == Some(true)) {
+        let pause = match told.filter(|_| self.providers.obeys_retry_after == Some(true)) {
             Some(pause) => pause,
             None if self.providers.apply() => self.backoff(call),
             None => Duration::ZERO,

@@ -257,7 +257,7 @@ pub(super) fn assumed(grid: &Grid<'_>) -> Vec<String> {
     const SHARED: [&str; 11] = [
         "workload.truth.source",
         "workload.bad_changes",
-        "workload.retry_after",
+        "workload.obeys_retry_after",
         "workload.thinking.tail",
         "network.latency",
         "team",
