@@ -184,11 +184,15 @@ pub fn search(task: &Task) -> Result<Found, String> {
     run(task).map_err(|error| Vec::from_iter(error.lines().filter(is_useful)).join("\n"))
 }
 
-/// Makes one run of a test without any fault. `changes` replace the settings with the same keys.
+/// Makes one run of a test with no faults but these. `changes` replace the settings with the same keys.
 ///
 /// # Errors
 /// When a word is invalid.
-pub fn run_without_faults(task: &Task, changes: &[String]) -> Result<Outcome, String> {
+pub fn run_with_faults(
+    task: &Task,
+    changes: &[String],
+    faults: &[String],
+) -> Result<Outcome, String> {
     let key = |word: &str| {
         let path = word.split('=').next().unwrap_or_default();
         path.rsplit('.').next().unwrap_or_default().to_owned()
@@ -197,6 +201,7 @@ pub fn run_without_faults(task: &Task, changes: &[String]) -> Result<Outcome, St
     calm.settings.clone_from(&task.settings);
     calm.settings.retain(|word| changes.iter().all(|change| key(change) != key(word)));
     calm.settings.extend_from_slice(changes);
+    calm.faults = Some(faults.to_vec());
 
     let (scenario, _) = words::read(&calm)?;
     Ok(guarded(scenario.points[0].simulation.as_ref(), 0))

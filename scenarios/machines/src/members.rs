@@ -50,7 +50,7 @@ pub(crate) struct Members {
     pub(crate) must_all_serve: bool,
     all: BTreeMap<NodeId, Member>,
     /// The nodes that have served at any time of the run, with the latest last.
-    servers: Vec<NodeId>,
+    pub(crate) servers: Vec<NodeId>,
     /// Whether one of them has served again after another. A single change of the leader does not look like that.
     pub(crate) have_served_together: bool,
 }
@@ -117,7 +117,7 @@ impl Members {
             if is_certain || is_recent(misses.last) && self.must_all_serve {
                 let mut why = describe(&system.label(node), member, misses);
                 if !is_certain {
-                    why += " (if it is a follower or a standby, set all_serve=false)";
+                    why += " (if it is a follower, or a standby that never takes over, set all_serve=false)";
                 }
                 suspects.insert(node, (misses.first, why));
             }

@@ -164,6 +164,8 @@ pub struct Seen {
     pub(crate) recovered: u64,
     /// Whether some node may not have served.
     pub has_doubted_a_node: bool,
+    /// The nodes that have served a client.
+    pub servers: BTreeSet<NodeId>,
     /// The latest time at which each node has exited with success.
     pub exits: BTreeMap<NodeId, Time>,
     /// Replaces the rules of the disks while a failure is tried under milder ones.
@@ -200,6 +202,8 @@ pub struct Seen {
 pub struct Roles {
     /// Whether two of them served clients side by side.
     pub have_served_together: bool,
+    /// Those that served a client.
+    pub servers: Vec<NodeId>,
     /// Those that exited with success.
     pub exited: Vec<NodeId>,
 }
@@ -210,6 +214,7 @@ impl System {
         let run = self.run();
         Roles {
             have_served_together: run.members.have_served_together,
+            servers: run.members.servers.clone(),
             exited: run.exits.keys().copied().collect(),
         }
     }

@@ -1,8 +1,11 @@
-//! Finds out what the nodes do when there is no fault.
+//! Finds out which role each node has.
 //!
 //! A run with faults cannot tell a follower from a member that is stuck, or a finished job from a worker that has given up.
 //! A search that has met such a node is therefore followed by one run without faults. If that shows the node in another
 //! role, the search is made again with settings that say so. A saved case then has those settings too.
+//!
+//! A node that never serves looks like a follower in that run as well. But a follower serves when it is elected, and a standby
+//! when it takes over. So if the whole search has seen only one server, a further run kills that one.
 
 use machines::System;
 use scenarios::testing::{self, Task};
@@ -10,6 +13,9 @@ use sim_core::time::Time;
 
 /// The operations of that run, for each node. Clients that choose a node at random then reach all of them.
 const OPERATIONS: usize = 12;
+
+/// A standby may first have to find its primary, and copy its data.
+const TIMESCALES_BEFORE_KILL: u64 = 5;
 
 /// Returns the settings under which the last search would have been stricter.
 pub(crate) fn stricter_settings(task: &Task) -> Result<Vec<String>, String> {
@@ -33,10 +39,10 @@ pub(crate) fn stricter_settings(task: &Task) -> Result<Vec<String>, String> {
         format!("requests={}", OPERATIONS * system.nodes.len()),
         format!("linger={}", longest + system.timescale()),
     ];
-    testing::run_without_faults(task, &changes)?;
+    testing::run_with_faults(task, &changes, &[])?;
 
     let (roles, mut settings) = (system.roles(), Vec::new());
-    if doubts_service && roles.have_served_together {
+    if doubts_service && (roles.have_served_together || has_no_successor(task, &changes)?) {
         settings.push("protocol.all_serve=true".to_owned());
     }
     if exits.keys().any(|node| !roles.exited.contains(node)) {
@@ -44,4 +50,17 @@ pub(crate) fn stricter_settings(task: &Task) -> Result<Vec<String>, String> {
         settings.push(format!("protocol.may_exit=[{}]", jobs.join(",")));
     }
     Ok(settings)
+}
+
+/// Whether one node is the only server in the search, in the last run, and in a run that kills it.
+fn has_no_successor(task: &Task, changes: &[String]) -> Result<bool, String> {
+    let system = System::current();
+    let mut servers = system.seen().servers.clone();
+    servers.extend(system.roles().servers);
+    let [only] = Vec::from_iter(servers)[..] else { return Ok(false) };
+
+    // The clients then go on until one succeeds, so a successor has all the time that recovery allows.
+    let at = system.start_up.unwrap_or_default() + system.timescale() * TIMESCALES_BEFORE_KILL;
+    testing::run_with_faults(task, changes, &[format!("kill=n{}", only.0), format!("at={at}")])?;
+    Ok(system.roles().servers.iter().all(|server| *server == only))
 }

@@ -75,15 +75,48 @@ fn a_slow_recovery_passes_also_if_clients_move_on() {
     with_third(slow).clients(1, sticky).runs(size(1, 20)).run();
 }
 
+/// Rejects its clients for as long as n0 accepts connections.
+async fn stand_by() -> TaskResult {
+    let listener = TcpListener::bind("0.0.0.0:7").await?;
+    loop {
+        let mut client = listener.accept().await?.0;
+        let letter = if ask(0).await.is_ok() { b'n' } else { b'y' };
+        _ = client.write_all(&[letter]).await;
+    }
+}
+
+fn with_leader() -> Test {
+    let test = unshrunk().nodes(1, async |_| answer(b'y').await).faults("none").recovers();
+    test.set("requests=20").runs(1)
+}
+
 #[test]
-fn followers_and_standbys_pass_with_a_warning() {
-    let leader = || unshrunk().nodes(1, async |_| answer(b'y').await).faults("none").recovers();
-    let rejecting = leader().nodes(2, async |_| answer(b'n').await).clients(2, ask_any);
-    let silent = leader().nodes(2, async |_| Ok(())).clients(2, fail_over);
+fn standbys_that_can_take_over_pass_with_a_warning() {
+    let listen_late = async |_| {
+        sleep(Duration::from_millis(100)).await;
+        while ask(0).await.is_ok() {
+            sleep(Duration::from_millis(100)).await;
+        }
+        answer(b'y').await
+    };
+    let rejecting = with_leader().nodes(2, async |_| stand_by().await).clients(2, ask_any);
+    let silent = with_leader().nodes(2, listen_late).clients(2, fail_over);
     for test in [rejecting, silent] {
-        let warnings = test.set("requests=20").runs(1).try_run().unwrap().warnings;
+        let warnings = test.try_run().unwrap().warnings;
         assert!(warnings[0].contains("a node did not serve after the last fault"), "{warnings:?}");
     }
+}
+
+#[test]
+fn a_node_that_serves_not_even_without_the_leader_fails() {
+    let rejecting = || with_leader().nodes(2, async |_| answer(b'n').await);
+    let silent = || with_leader().nodes(2, async |_| Ok(())).clients(2, fail_over);
+    let words = ["none of the clients that ask it", "set all_serve=false"];
+    fails(rejecting().clients(2, ask_any), &words);
+    fails(silent(), &words);
+
+    rejecting().clients(2, ask_any).set("all_serve=false").run();
+    silent().set("all_serve=false").run();
 }
 
 #[test]
