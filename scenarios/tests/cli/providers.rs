@@ -121,3 +121,14 @@ fn the_fixed_rate_of_earlier_defaults_is_refused() {
     desk.put("closed.toml", format!("{file}think = '0s'"));
     assert!(mean(&desk, "closed.toml seeds=2", "failed_calls_count") > 0.0);
 }
+
+#[test]
+fn retries_are_limited_in_later_rounds_too() {
+    let desk = Desk::new("providers-later-rounds");
+    let team = "consensus-builder opinions=a,a,a,b,b thinking=5s faults=none seeds=2";
+
+    // The provider goes down for good in the second round. Each agent makes two attempts in each round that is left.
+    let line = format!("{team} rounds=3 provider_down=all down_at=7s call_retries=1");
+    assert_eq!(mean(&desk, &line, "failed_calls_count"), 5.0 * 2.0 * 2.0);
+    assert_eq!(mean(&desk, &line, "undecided_ratio"), 1.0);
+}

@@ -352,6 +352,7 @@ impl ConsensusBuilder {
                 return;
             }
         }
+        let vote = vote.filter(|_| !self.has_given_up(rounds));
         ctx.send(from, Message::Ballot { view, rounds: rounds as u32, vote });
     }
 

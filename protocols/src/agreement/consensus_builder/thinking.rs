@@ -8,7 +8,7 @@ use sim_core::rng::Random as _;
 use sim_core::time::{Duration, DurationRange, Time};
 
 use super::{Config, ConsensusBuilder, Timer};
-use crate::problem::decision::time_of_round_at;
+use crate::problem::decision::call_of_round_at;
 
 /// A model call about the minutes of so many rounds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
@@ -16,11 +16,12 @@ pub(super) struct ModelCall {
     rounds: usize,
     /// `None` once the ballot is cast.
     ends: Option<Time>,
+    is_answered: bool,
 }
 
-/// The time of the call that follows so many rounds.
-fn call_time(rounds: usize, ctx: &Context<'_, ConsensusBuilder>) -> Option<DurationRange> {
-    time_of_round_at(ctx.elapsed(), (ctx.me(), rounds as u64 + 1), ctx.cluster(), ctx.extras())
+/// The time of the call that follows so many rounds, and whether it ends with an answer.
+fn call_time(rounds: usize, ctx: &Context<'_, ConsensusBuilder>) -> Option<(DurationRange, bool)> {
+    call_of_round_at(ctx.elapsed(), (ctx.me(), rounds as u64 + 1), ctx.cluster(), ctx.extras())
 }
 
 impl ConsensusBuilder {
@@ -35,16 +36,22 @@ impl ConsensusBuilder {
             return false;
         }
         if self.call.is_none_or(|call| call.rounds != rounds) {
-            let Some(range) = call_time(rounds, ctx) else { return false };
+            let Some((range, is_answered)) = call_time(rounds, ctx) else { return false };
             let takes = ctx.random().between(range);
-            self.call = Some(ModelCall { rounds, ends: ctx.elapsed().checked_add(takes) });
+            let ends = ctx.elapsed().checked_add(takes);
+            self.call = Some(ModelCall { rounds, ends, is_answered });
         }
         if self.time_left(ctx).is_some_and(|left| !left.is_zero()) {
             self.arm_resend(ctx);
             return true;
         }
-        self.call = Some(ModelCall { rounds, ends: None });
+        self.call = self.call.map(|call| ModelCall { ends: None, ..call });
         false
+    }
+
+    /// Whether the call after so many rounds has used up its retries.
+    pub(super) fn has_given_up(&self, rounds: usize) -> bool {
+        self.call.is_some_and(|call| call.rounds == rounds && !call.is_answered)
     }
 
     fn time_left(&self, ctx: &Context<'_, Self>) -> Option<Duration> {

@@ -16,7 +16,8 @@ use super::{Choice, Load};
 
 const INSTANT: DurationRange = DurationRange::exactly(Duration::ZERO);
 
-/// The call of a later round is repeated until it succeeds. After so many attempts, its provider counts as gone.
+/// Without `call_retries`, the call of a later round is repeated until it succeeds. After so many attempts, its provider
+/// counts as gone.
 const ATTEMPTS_OF_LATER_ROUNDS: u64 = 100;
 
 /// One call of one agent.
@@ -207,8 +208,7 @@ impl Calls {
         for agent in agents {
             plans[agent.index()] = Some((begins + delay, self.thinking(*agent)));
         }
-        let attempts =
-            if number == 0 { self.failures.attempts_of_voter() } else { ATTEMPTS_OF_LATER_ROUNDS };
+        let attempts = self.attempts(number).unwrap_or(ATTEMPTS_OF_LATER_ROUNDS);
         let results = traffic.round_of(number, &plans, attempts);
         for agent in agents {
             let result = results[agent.index()];
@@ -222,11 +222,17 @@ impl Calls {
         }
     }
 
+    /// After how many attempts an agent gives up in the round with this number; `None` if it never does.
+    fn attempts(&self, number: u64) -> Option<u64> {
+        let is_limited = number == 0 || self.failures.attempts() < u64::MAX;
+        is_limited.then(|| self.failures.attempts_of_voter())
+    }
+
     /// A call that depends on no other.
     fn independent(&self, node: NodeId, number: u64, delay: Duration) -> Call {
         let (call, thinking) =
             (CallId { seed: self.seed, agent: node.index(), number }, self.thinking(node));
-        let attempts = if number == 0 { self.failures.attempts_of_voter() } else { u64::MAX };
+        let attempts = self.attempts(number).unwrap_or(u64::MAX);
         let (failures, last) = if are_groups(&self.turns.0) {
             // The next group begins when this call ends, so its time must be known.
             let (failures, last) = self.failures.make_exactly(call, &thinking, attempts);
@@ -246,15 +252,25 @@ impl Calls {
         }
     }
 
-    fn time_of(&self, node: NodeId, round: u64, start: Option<Time>) -> Option<DurationRange> {
+    /// The time of an agent's call in a round, and whether it has an answer then.
+    fn end_of(
+        &self,
+        node: NodeId,
+        round: u64,
+        start: Option<Time>,
+    ) -> Option<(DurationRange, bool)> {
         self.thinking.get(node.index())?;
         let rounds = round.saturating_sub(1);
-        if !self.providers.apply() && self.turns.0.is_empty() {
-            return Some(self.independent(node, rounds, Duration::ZERO).time);
-        }
-        let call = self.of_round(rounds, start)[node.index()];
-        let never_ends = self.providers.apply() && !call.is_answered;
-        Some(if never_ends { DurationRange::exactly(Duration::LONGEST) } else { call.time })
+        let call = if self.providers.apply() || !self.turns.0.is_empty() {
+            self.of_round(rounds, start)[node.index()]
+        } else {
+            self.independent(node, rounds, Duration::ZERO)
+        };
+
+        let gives_up = rounds > 0 && self.attempts(rounds).is_some();
+        let never_ends = self.providers.apply() && !call.is_answered && !gives_up;
+        let time = if never_ends { DurationRange::exactly(Duration::LONGEST) } else { call.time };
+        Some((time, call.is_answered))
     }
 }
 
@@ -265,7 +281,7 @@ pub fn time_of_round(
     cluster: Cluster,
     extras: &Extras,
 ) -> Option<DurationRange> {
-    Calls::of(cluster, extras).time_of(node, round, None)
+    Calls::of(cluster, extras).end_of(node, round, None).map(|(time, _)| time)
 }
 
 /// The same for a round that begins `now`, which matters if a provider can refuse calls.
@@ -275,5 +291,15 @@ pub fn time_of_round_at(
     cluster: Cluster,
     extras: &Extras,
 ) -> Option<DurationRange> {
-    Calls::of(cluster, extras).time_of(node, round, Some(now))
+    call_of_round_at(now, (node, round), cluster, extras).map(|(time, _)| time)
+}
+
+/// The same, and whether the agent then has an answer. It has none if it has used up `call_retries`.
+pub fn call_of_round_at(
+    now: Time,
+    (node, round): (NodeId, u64),
+    cluster: Cluster,
+    extras: &Extras,
+) -> Option<(DurationRange, bool)> {
+    Calls::of(cluster, extras).end_of(node, round, Some(now))
 }
