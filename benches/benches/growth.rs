@@ -256,6 +256,12 @@ fn twice() {
             ));
         });
     }
+    report("seconds of conflicting commands that EPaxos cannot execute", 1, |seconds| {
+        run(&format!(
+            "duration = '60s'\nprotocol = {{ kind = 'epaxos', nodes = 5, retransmission = '1s', recovery_timeout = '4s' }}\n\
+             network.latency = '50ms..120ms'\nworkload = {{ rate = '5000/s', until = '{seconds}s', timeout = '60s' }}\n"
+        ));
+    });
     let folder = std::env::temp_dir().join(format!("synod-growth-{}", std::process::id()));
     report("points of a sweep, drawn", 2_500, |points| {
         fs::create_dir_all(&folder).expect("a writable folder");

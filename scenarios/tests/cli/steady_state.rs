@@ -296,3 +296,14 @@ fn a_short_load_does_not_shorten_the_search() {
     let curve = &curves(&desk, line)[0];
     assert!((28.0..40.0).contains(&peak(curve)), "{curve}");
 }
+
+#[test]
+fn a_backlog_of_epaxos_is_executed_as_soon_as_its_last_outcome_is_known() {
+    let line = "epaxos nodes=5 regions=washington,dallas,frankfurt,tokyo,sydney rate=1500/s until=3s \
+                crash=n1 at=1500ms for=500ms seeds=1 --no-extra-runs";
+    let (_, runs) = crate::teams::sweep(&Desk::new("epaxos-backlog"), line);
+
+    // A replica that walks its whole backlog for each outcome has these latencies too.
+    let latencies = ["decide_p50_ms", "decide_max_ms"].map(|metric| runs[0].get(metric));
+    assert_eq!(latencies, [1520.065142, 2574.070761]);
+}

@@ -272,7 +272,7 @@ impl Epaxos {
         let ready = self.learn(instance, ctx);
         // The outcome is on the disk of its coordinator, and answers need no more.
         ctx.wait_for(DiskMark::NONE);
-        self.execute(&ready, ctx);
+        self.execute(ready, ctx);
         ctx.wait_for(DiskMark::ALL);
         self.go_on_waiting(ctx);
     }

@@ -7,6 +7,7 @@ use sim_core::map::SortedSet;
 use sim_core::packed::PackedVec;
 
 use super::commands::Commands;
+use super::convoys::Convoys;
 use super::message::{Attributes, Evidence, Instance, Proposal, Record};
 use super::recovery::Recovery;
 use crate::replication::paxos::message::Ballot;
@@ -120,6 +121,8 @@ pub struct Instances {
     by_key: BTreeSet<(u32, bool, Instance)>,
     /// Committed instances, each behind the one that it waits for.
     blocked: SortedSet<(Instance, Instance)>,
+    /// Of a convoy, only the front is among those.
+    pub(super) convoys: Convoys,
 }
 
 impl Instances {
@@ -138,6 +141,7 @@ impl Instances {
             committed: SortedSet::new(),
             by_key: BTreeSet::new(),
             blocked: SortedSet::new(),
+            convoys: Convoys::default(),
         }
     }
 
@@ -332,11 +336,22 @@ impl Instances {
 
     /// A committed command waits until all outcomes in the row of another one are known up to there.
     pub fn block(&mut self, instance: Instance, missing: Instance) {
+        let instance = self.convoys.front(instance);
         let before = self.entry(instance).waits_for.replace(missing);
         if let Some(before) = before {
             self.blocked.remove(&(before, instance));
         }
         self.blocked.insert((missing, instance));
+    }
+
+    /// How many commands are committed, and were not executed.
+    pub(super) const fn backlog(&self) -> usize {
+        self.committed.len()
+    }
+
+    /// The sequence number of a decided instance.
+    pub(super) fn sequence(&self, instance: Instance) -> Option<u64> {
+        Some(self.get(instance)?.outcome()?.attributes.sequence)
     }
 
     /// A command was executed.

@@ -46,6 +46,7 @@ pub mod marks;
 mod config;
 mod quorums;
 mod conflicts;
+mod convoys;
 mod distances;
 mod recovery;
 pub mod instances;
@@ -175,7 +176,12 @@ impl Epaxos {
     }
 
     /// Executes the commands among these whose dependencies are committed.
-    fn execute(&mut self, mut among: &[Instance], ctx: &mut Context<'_>) {
+    fn execute(&mut self, mut woken: Vec<Instance>, ctx: &mut Context<'_>) {
+        if !ctx.mutant("EP4") {
+            woken = convoys::thin_out(&mut self.instances, woken);
+        }
+
+        let mut among = &woken[..];
         // Most commands follow no other that is still to be executed, and need no search.
         loop {
             let [first, rest @ ..] = among else { return };
@@ -398,7 +404,7 @@ impl Protocol for Epaxos {
                 replica.begin(instance, ctx);
             }
         }
-        replica.execute(&committed, ctx);
+        replica.execute(committed, ctx);
         ctx.repeat_timer(Timer::Tick, ctx.config().retransmission);
         replica
     }
