@@ -4,10 +4,13 @@
 //! therefore hold for each choice. A review tries them all. A sweep is one configuration, so it lets its faults outlast
 //! its limits, puts clients where these count, and names what it did not try.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Value as Json, json};
 use sim_core::fault::Fault;
 use sim_core::id::NodeId;
 use sim_core::settings::Settings;
+use sim_core::target::Target;
 use sim_core::time::Duration;
 
 use crate::base::document::{items, text_of};
@@ -15,7 +18,7 @@ use crate::base::values::{plain, text};
 use crate::load::copies::Copies;
 use crate::load::leading_voter::Choices;
 use crate::load::phrase::{OUTAGE, RPO, RTO};
-use crate::load::placement::PLACEMENT;
+use crate::load::placement::{NODES_WITHOUT_CLIENT, PLACEMENT};
 use crate::load::point::Point;
 use crate::systems::deployment::{Deployment, Zone, nodes};
 
@@ -261,32 +264,60 @@ impl Open<'_> {
 
 /// The choices that a point with faults leaves open, each with the argument that tries it.
 pub(crate) fn untried(point: &Point) -> Vec<String> {
-    let setup = point.simulation.setup();
-    let assumed = |path: &str| point.derived.assumed.iter().find(|it| it.path == path);
-    let mut all = Vec::new();
-    if setup.faults.is_empty() {
-        return all;
+    if point.simulation.setup().faults.is_empty() {
+        return Vec::new();
     }
+    Vec::from_iter(untried_leaders(point).into_iter().chain(untried_clients(point)))
+}
 
-    if assumed("protocol.first_leader").is_some() {
-        let regions = setup.network.regions.values().filter(|nodes| !nodes.contains(&NodeId(0)));
-        let without_data = point.resolved()["protocol"][WITHOUT_DATA].take();
-        let can_lead =
-            |node: &&NodeId| without_data.as_array().is_none_or(|all| !all.contains(&json!(node)));
-        let mut others = Vec::from_iter(regions.filter_map(|nodes| nodes.iter().find(can_lead)));
-        others.sort();
-        if !others.is_empty() {
-            let numbers = Vec::from_iter(others.iter().map(|node| node.0.to_string()));
-            all.push(format!("a leader elsewhere (first_leader=0,{})", numbers.join(",")));
+/// The leaders that the faults would treat differently: one of each other region, and each node that a fault names.
+fn untried_leaders(point: &Point) -> Option<String> {
+    const PATH: &str = "protocol.first_leader";
+
+    let (setup, derived) = (point.simulation.setup(), &point.derived);
+    let protocol = point.resolved()["protocol"].take();
+    let is_given = derived.given.iter().any(|it| it.path == PATH);
+    let is_varied = derived.written.iter().any(|path| path == PATH);
+    let leader =
+        NodeId(protocol[FIRST_LEADER].as_u64().filter(|_| !is_given && !is_varied)? as u32);
+    let can_lead = |node: &NodeId| {
+        protocol[WITHOUT_DATA].as_array().is_none_or(|all| !all.contains(&json!(node)))
+    };
+
+    let mut others = BTreeSet::new();
+    for nodes in setup.network.regions.values().filter(|nodes| !nodes.contains(&leader)) {
+        others.extend(nodes.iter().copied().find(can_lead));
+    }
+    let mut named = Vec::new();
+    for target in setup.faults.iter().flat_map(|spec| spec.fault.targets()) {
+        if let Target::Node(node) = target {
+            named.push(node);
         }
     }
-
-    let has_sides = setup.faults.iter().any(|it| matches!(it.fault, Fault::Partition { .. }));
-    let reach_both = point.resolved()["protocol"]["clients_reach"] == "both-sides";
-    if has_sides && !reach_both && setup.network.regions.is_empty() && !point.has_client_outage() {
-        let is_open = assumed(PLACEMENT).is_some() && point.entry.about.is_service;
-        let words = "clients on the side that is cut off (client_placement=beside-nodes)";
-        all.extend(is_open.then(|| words.to_owned()));
+    others.extend(named.iter().copied().filter(can_lead));
+    if named.contains(&leader) {
+        others.extend(setup.cluster().nodes().find(|node| can_lead(node) && !named.contains(node)));
     }
-    all
+
+    others.insert(leader);
+    let numbers = Vec::from_iter(others.iter().map(|node| node.0.to_string()));
+    (others.len() > 1).then(|| format!("a leader elsewhere (first_leader={})", numbers.join(",")))
+}
+
+/// That no client may stand on the side of a partition that is cut off.
+fn untried_clients(point: &Point) -> Option<String> {
+    let setup = point.simulation.setup();
+    let is_assumed = |path: &str| point.derived.assumed.iter().any(|it| it.path == path);
+    let has_sides = setup.faults.iter().any(|it| matches!(it.fault, Fault::Partition { .. }));
+    if !has_sides || !point.entry.about.is_service {
+        return None;
+    }
+    if is_assumed(NODES_WITHOUT_CLIENT) {
+        return Some(format!("a client beside each node (clients={})", setup.nodes));
+    }
+
+    let reach_both = point.resolved()["protocol"]["clients_reach"] == "both-sides";
+    let is_open = is_assumed(PLACEMENT) && !reach_both && setup.network.regions.is_empty();
+    let words = "clients on the side that is cut off (client_placement=beside-nodes)";
+    (is_open && !point.has_client_outage()).then(|| words.to_owned())
 }

@@ -22,7 +22,7 @@ const CLIENTS_REACH: &str = "protocol.clients_reach";
 
 /// The names of assumptions that are no settings.
 const LOST_CLIENTS: &str = "clients of a lost region";
-const NODES_WITHOUT_CLIENT: &str = "nodes without a client";
+pub(crate) const NODES_WITHOUT_CLIENT: &str = "nodes without a client";
 
 /// Protocols in which both sides of a partition can answer. With all clients on one side, the split would not show.
 const ANSWER_ON_BOTH_SIDES: [&str; 1] = ["quorum-store"];

@@ -97,7 +97,8 @@ impl fmt::Display for Caveat {
             Self::Untried { choices } => write!(f, "Not tried: {}.", choices.join("; ")),
             Self::UnseenSplit { millis } => write!(
                 f,
-                "The limit is met because no vote split. One that does costs {}, twice failover-timeout.",
+                "The limit is met because no vote split. One that does costs {}, twice failover-timeout. \
+                 More runs may find one (seeds=3000).",
                 spoken(*millis as f64)
             ),
             Self::HarmlessBound { figure } => write!(

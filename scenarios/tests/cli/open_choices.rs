@@ -117,6 +117,30 @@ fn a_sweep_names_what_it_did_not_try() {
 }
 
 #[test]
+fn a_node_that_a_fault_names_may_be_the_leader() {
+    let words = "kafka replication.factor=3 min.insync.replicas=2 rto<22s seeds=1";
+    sweep(&format!("{words} crash=n2"), 0, "Not tried: a leader elsewhere (first_leader=0,2)");
+    sweep(&format!("{words} crash=n2 first_leader=0,2"), 12, "");
+}
+
+#[test]
+fn a_node_without_a_client_may_be_cut_off() {
+    let words = "etcd nodes=5 partition=n4 for=10s rate=20/s outage<5s seeds=1";
+    sweep(&format!("{words} clients=2"), 0, "a client beside each node");
+    sweep(&format!("{words} clients=5"), 12, "");
+}
+
+#[test]
+fn a_loss_that_still_grows_meets_no_limit() {
+    let words = "sentinel down-after-milliseconds=4000 partition=leader rpo<60s seeds=1";
+    sweep(words, 20, "still growing");
+    sweep(&format!("{words} for=90s"), 12, "");
+
+    // This primary stops accepting writes, so its clients stall, but lose no more.
+    sweep(&format!("{words} min-replicas-to-write=1 min-replicas-max-lag=5"), 11, "Limit met");
+}
+
+#[test]
 fn clients_that_are_cut_off_decide_only_a_limit_that_counts_them() {
     let words = "etcd nodes=5 partition=minority for=10s rate=20/s seeds=1";
     sweep(&format!("{words} outage<5s"), 12, "outage of any client");

@@ -10,6 +10,7 @@ use super::unjudged::cut_short;
 use super::watch::{FIRST_LEADER, LAST_ANSWER, Watch, Watched};
 use super::{Answer, Found, has_idle_faults};
 use crate::base::numbers::spoken;
+use crate::findings::loss::misled_millis;
 use crate::load::expect::{Claim, Stat};
 use crate::load::point::Point;
 
@@ -44,7 +45,9 @@ pub(super) fn corrected(
     } else {
         match Watched::of(metric.name) {
             Watched::Loss => max.and_then(|limit| {
-                idle_fault(point, aggregate).or_else(|| unseen_loss(room(limit), point, &watch()))
+                idle_fault(point, aggregate)
+                    .or_else(|| unseen_loss(room(limit), point, &watch()))
+                    .or_else(|| watch().ends_during_a_loss(misled_millis(point, aggregate)))
             }),
             Watched::Outage => max.and_then(|limit| {
                 let missed = watch().misses_an_outage(limit, room(limit) * luck(point, runs));

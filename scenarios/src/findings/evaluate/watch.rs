@@ -119,6 +119,18 @@ impl Watch {
         Some(format!("the load ends before the fault does, at {}: let it last longer", spoken(end)))
     }
 
+    /// That writes were lost for a `span` which reaches the end of the load, under a fault that goes on.
+    pub(super) fn ends_during_a_loss(&self, span: f64) -> Option<String> {
+        /// The first and the last lost write lie some pauses inside the time that the load has seen.
+        const NEARLY_ALL: f64 = 0.8;
+
+        let mut ongoing =
+            self.faults.iter().filter(|(at, lasts)| lasts.is_none_or(|it| at + it > self.end));
+        let grows = span > 0.0 && ongoing.any(|(at, _)| span > NEARLY_ALL * (self.end - at));
+        let words = "the loss was still growing when the load ended: give the fault its length, such as for=5m";
+        grows.then(|| words.to_owned())
+    }
+
     /// That an `outage` after the last fault lasts more than `room` beyond the last request.
     pub(super) fn ends_during_an_outage(&self, outage: f64, room: f64) -> Option<String> {
         let last = self.faults.iter().map(|(at, _)| *at).reduce(f64::max)?;

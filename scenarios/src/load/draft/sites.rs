@@ -452,7 +452,7 @@ pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
         draft.assume(
             PLACEMENT,
             &json!(BESIDE_NODES),
-            "clients on both sides, since `outage` counts all",
+            "clients beside the nodes, since `outage` counts all",
         );
     }
     if placement::can_cut(&draft.root)
