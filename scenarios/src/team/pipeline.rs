@@ -29,7 +29,9 @@ pub(crate) fn plan(root: &Settings) -> Option<Plan> {
 
 /// Makes the agents members of the job, and its runner the only node.
 pub(super) fn seat(team: &Team, case: &mut Case<'_>) {
-    let size = case.root.at(NODES).map(|it| (it.read::<u16>().unwrap_or(1), it.origin));
+    // What is no number of agents stays, and is refused as a number of nodes.
+    let size = case.root.at(NODES).map(|it| it.read::<u16>().map(|count| (count, it.origin)));
+    let Ok(size) = size.transpose() else { return };
     // Beside stages, one node is the runner.
     let size = size.filter(|(count, _)| *count > 1 || case.root.at("workload.stage").is_none());
     if let Some(origin) = case.root.get(TEAM).map(|it| it.origin) {
@@ -57,6 +59,9 @@ pub(super) fn describe(case: &mut Case<'_>) {
         case.assume("protocol.checkpoint", &json!("stage"), "checkpoint=stage");
     }
     let Some(plan) = plan(case.root) else { return };
+    let call = plan.thinking(0);
+    let words = format!("a model call takes {}", spoken_range(call.span()));
+    case.assume("workload.thinking", &json!([call]), &words);
 
     let (mut usual, mut longest) = (Duration::ZERO, Duration::ZERO);
     for stage in plan.stages() {
@@ -75,6 +80,9 @@ pub(super) fn describe(case: &mut Case<'_>) {
         if !is_churn && ["on", "profile"].iter().all(|key| case.root.at(&fault(key)).is_none()) {
             let start: Duration =
                 case.root.at("workload.start").and_then(|it| it.read().ok()).unwrap_or_default();
+            let ready = case.root.at("workload.ready_after");
+            let ready: Option<DurationRange> = ready.and_then(|it| it.read().ok());
+            let start = start + ready.map_or(Duration::ZERO, |it| it.max);
             let moment = DurationRange { min: start, max: start + usual.min(wait) };
             let words = format!("faults begin at {}", spoken_range(moment));
             case.assume(&fault("at"), &json!(moment), &words);
