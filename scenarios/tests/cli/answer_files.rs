@@ -163,12 +163,14 @@ fn files_of_single_models_are_joined_by_question() {
         return;
     }
     let timed = format!(
-        "{words} answers.seconds=response.ms latency=0ms sync=0ms agents=two,one rule=plurality"
+        "{words} answers.seconds=response.ms latency=0ms sync=0ms agents=two,one rule=plurality \
+         answers.missing=failed"
     );
     assert_eq!(row(&screen(&desk, &timed).0, "voting")[..4], [2.0, 1.0, 0.0, 1.5]);
     desk.says(&format!("{words} answers.truth=gold"), 3, "no file has a column `gold`");
     // A saved file and a stored sweep read them in the same way.
-    expect(&desk, &format!("{words} --save saved.toml"), ("two", 1), "saved");
+    let saving = format!("{words} answers.missing=failed --save saved.toml");
+    expect(&desk, &saving, ("two", 1), "saved");
     expect(&desk, "saved.toml", ("two", 1), "3 questions");
     std::fs::remove_file(desk.path("two.jsonl")).expect("the file");
     expect(&desk, "sweep --resume results/latest", ("two", 1), "already stored");

@@ -245,7 +245,7 @@ fn sampled_shares_show_their_uncertainty() {
 
     // After a crash, the 80 % of a substitute and those 81.92 % are too close for these runs.
     let advice = document["answer"].as_str().expect("sentences");
-    assert_eq!(advice.matches("after a crash").count(), 1, "{advice}");
+    assert!(!advice.to_lowercase().contains("vote is right more often"), "{advice}");
     let said = desk.says(&format!("{team} seeds=2"), 0, "Too few runs to rank");
     assert!(!said.out.contains("Cheapest"), "{}", said.out);
 }

@@ -287,8 +287,8 @@ fn harm_outside_the_worst_case_is_named() {
         return;
     }
 
-    // Without one of the fast agents, the other decides alone.
-    let line = "compare decision competence=95%,65%,65% thinking=40s,3s,3s deadline=10s seeds=100";
+    // Without one of the fast agents, the other decides alone. With both, a tie leaves the question open.
+    let line = "compare decision competence=95%,65%,65% thinking=40s,3s,3s deadline=10s tie=undecided seeds=100";
     let said = desk.says(line, 0, "Another crash causes more wrong decisions: orchestrator,");
     assert!(said.out.contains("n0 can never meet the deadline"), "{said:?}");
 }

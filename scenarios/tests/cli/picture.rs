@@ -27,8 +27,9 @@ fn metric(desk: &Desk, words: &str, name: &str) -> f64 {
 #[test]
 fn every_protocol_has_a_strip_with_its_fault() {
     let desk = Desk::new("picture-protocols").verbatim();
-    let entries = scenarios::registry::entries().iter().filter(|it| it.name != "program");
-    for entry in sample(3, entries) {
+    // A pipeline has no second node.
+    let entries = scenarios::registry::entries().iter();
+    for entry in sample(3, entries.filter(|it| !["program", "pipeline"].contains(&it.name))) {
         let load = if entry.about.is_service { " rate=5/s" } else { "" };
         let line = format!("protocol:{} crash=n1 at=0s{load} seeds=0..1 --no-figures", entry.name);
         let screen = out(&desk, &line);

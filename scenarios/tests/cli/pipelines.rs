@@ -51,13 +51,11 @@ fn waiting_for_a_rate_limit_is_no_stall_but_an_endless_outage_is() {
     let desk = Desk::new("calls-liveness");
     let line = "consensus-builder agents=6 competence=80% thinking=10s rate_limit=3/min";
     desk.says(&format!("{line} crash=n0 at=0s seeds=6"), 0, "PASS");
-    desk.says(
-        &format!(
-            "{line} faults=none competence=50% call_retries=9 provider_down=all down_at=90s seeds=6"
-        ),
-        11,
-        "FAIL",
-    );
+
+    // Agents that give up end without a decision. Those that are still retrying at the timeout are a stall.
+    let down = format!("{line} faults=none competence=50% provider_down=all down_at=90s seeds=6");
+    desk.says(&format!("{down} call_retries=9"), 0, "mean open");
+    desk.says(&format!("{down} call_retries=1000 liveness_timeout=20m"), 11, "FAIL");
 }
 
 /// As in crewAI's issue 494, four calls of 9,000 tokens meet a limit of 10,000 a minute. As in TradingAgents' issue 1091,

@@ -246,7 +246,8 @@ fn twice_as_long_durations_double_all_times_and_keep_all_counts() {
 
 /// Protocols whose answers are the whole result: no client asks for it a second time.
 fn keeps_data(kind: &str) -> bool {
-    const ONE_ANSWER: [&str; 5] = ["decision", "broadcast", "estimate", "bargain", "service"];
+    const ONE_ANSWER: [&str; 6] =
+        ["decision", "broadcast", "estimate", "bargain", "service", "job"];
     let entry = registry::entries().iter().find(|entry| entry.name == kind);
     !ONE_ANSWER.contains(&entry.expect("registered").problem)
 }

@@ -633,7 +633,7 @@ fn the_harm_of_a_store_is_named_and_drawn() {
                 0,
                 "In the worst run, clients that were cut off",
             ),
-            (riak.to_owned(), 0, "No outage"),
+            (riak.to_owned(), 0, "No answers for 2"),
             (format!("{riak} outage<5s"), 20, "may be up to 75 s"),
             (format!("{riak} availability>95%"), 20, "may be up to 75 s"),
             ("riak crash=1 outage<5s".to_owned(), 0, "Limit met"),

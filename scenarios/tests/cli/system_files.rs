@@ -174,7 +174,7 @@ fn a_key_counts_only_where_its_server_reads_it() {
             (
                 "a.yml",
                 "failsafe_mode: true",
-                "FILE crash=controller for=60s outage<5s",
+                "FILE nodes=3 crash=controller for=60s outage<5s",
                 0,
                 "No outage",
             ),

@@ -35,7 +35,7 @@ fn wrong_words_are_refused() {
             ("crahs", "did you mean `crash`"),
             ("crash=n7", "n7"),
             ("crash=leader", "does not know their leader"),
-            ("stop=n0", "no signals"),
+            ("stop=n0", "only programs get signals"),
             ("surge", "cannot draw `surge`"),
             ("loss=1%,2%", "several values"),
             ("outage<1s", "invariants only"),

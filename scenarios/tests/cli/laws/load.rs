@@ -132,10 +132,11 @@ fn a_default_target_exists() {
         let name = format!("protocol:{}", case.entry.name);
         let first = case.random.below(WORDS.len() as u64) as usize;
         for word in sampling::sample(1, [WORDS[first.max(1)], WORDS[0]]) {
-            // `server` is one node, without links. A minority of two parties is nobody. `one-way` cuts links between
+            // `server` and `pipeline` are one node, without links. A minority of two parties is nobody. `one-way` cuts links between
             // nodes, and those of `abd` talk only to clients.
             let nodes = case.usual.simulation.setup().nodes;
-            if case.entry.name == "server" && !["crash", "pause"].contains(&word)
+            if ["server", "pipeline"].contains(&case.entry.name)
+                && !["crash", "pause"].contains(&word)
                 || nodes < 3 && word == "partition"
                 || case.entry.name == "abd" && word == "one-way"
             {

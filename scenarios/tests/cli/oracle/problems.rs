@@ -37,8 +37,20 @@ pub(super) fn metric(run: &Run, name: &str) -> Option<Measure> {
             // The last three nodes are no agents.
             quotient(blamed.len() as f64, f64::from(run.nodes - 3))
         }
+        "jobs_failed_ratio" => flag(job_time(run).is_none()),
+        "job_ms" => job_time(run).map_or(Measure::None, Value),
+        // Its scenarios have no tools.
+        "repeated_effects_count" if !has("Effect(") => Measure::None,
+        "failed_calls_count" => Value(run.indications("Failed(").len() as f64),
         _ => return work(run, name),
     })
+}
+
+/// The time of the one job of a pipeline, if that has succeeded.
+fn job_time(run: &Run) -> Option<f64> {
+    let job = run.operations.values().next()?;
+    let (ended, _) = job.result.as_ref().filter(|(_, text)| text.ends_with("None)"))?;
+    Some(ended - job.asked)
 }
 
 fn nash_product(run: &Run) -> Measure {
