@@ -7,9 +7,11 @@ use records::guard::guarded;
 use records::outage::USUAL_LATENCY;
 use serde_json::json;
 use sim_core::outcome::Measure;
+use sim_core::providers::Providers;
 
 use super::budget::variant;
 use crate::load::point::Point;
+use crate::team::providers;
 
 /// The events of that run: enough for some hundred requests, also where all nodes tell all others.
 const EVENTS: u64 = 20_000;
@@ -18,7 +20,9 @@ const EVENTS_OF_PAIR: u64 = 400;
 /// Whether anything but its load can keep the answers of a point away.
 pub(super) fn has_faults(point: &Point) -> bool {
     let setup = point.simulation.setup();
-    !setup.faults.is_empty() || !setup.network.loss.is_never()
+    !setup.faults.is_empty()
+        || !setup.network.loss.is_never()
+        || providers::read(&point.document()).can_refuse()
 }
 
 /// The median latency and the longest wait without an answer, in milliseconds. `None` for real programs, whose runs are
@@ -35,6 +39,9 @@ pub(super) fn waits(point: &Point) -> Option<[f64; 2]> {
         let without = variant(point, EVENTS + EVENTS_OF_PAIR * nodes * nodes, |document| {
             document["fault"] = json!([]);
             document["network"]["loss"] = json!("0%");
+            if let Some(workload) = document["workload"].as_object_mut() {
+                workload.retain(|key, _| !Providers::NAMES.contains(&key.as_str()));
+            }
         })?;
         let outcome = guarded(without.simulation.as_ref(), 0);
         let (_, Measure::Value(median)) = outcome.gauges.iter().find(|it| it.0.name == USUAL_LATENCY)? else {

@@ -132,3 +132,14 @@ fn retries_are_limited_in_later_rounds_too() {
     assert_eq!(mean(&desk, &line, "failed_calls_count"), 5.0 * 2.0 * 2.0);
     assert_eq!(mean(&desk, &line, "undecided_ratio"), 1.0);
 }
+
+#[test]
+fn the_outage_of_a_provider_is_no_ordinary_wait() {
+    let desk = Desk::new("providers-stop");
+    for faults in ["faults=none", "pause=n4 for=5s"] {
+        let line = format!(
+            "raft-manager thinking=2s provider_down=all down_for=100s {faults} seeds=2 --no-figures"
+        );
+        desk.says(&line, 0, "work stops for 1");
+    }
+}
