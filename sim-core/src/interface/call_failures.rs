@@ -170,6 +170,11 @@ pub(crate) struct Fates {
 }
 
 impl Fates {
+    /// A call that hangs then takes the longest time.
+    pub(crate) fn without_timeout(self) -> Self {
+        Self { timeout: Duration::LONGEST, ..self }
+    }
+
     /// Whether the next attempt succeeds, and how long it takes.
     pub(crate) fn draw(&mut self) -> (bool, Duration) {
         // Every attempt takes the same draws, so that its fate does not depend on its time.

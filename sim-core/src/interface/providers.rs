@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::rate_limit::RateLimit;
-pub use self::traffic::{Attempt, Call, CallResult, Traffic};
+pub use self::traffic::{Attempt, Call, CallResult, Served, Traffic};
 use crate::interface::call_failures::CallFailures;
 use crate::values::extras::ExtraKeys;
 use crate::values::time::{Duration, Time};

@@ -71,6 +71,22 @@ pub struct CallResult {
     pub refused: u64,
 }
 
+/// What a provider does with one request of a real program. Each time counts from its arrival.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Served {
+    /// The answer is complete after this time.
+    Answered(Duration),
+    /// An error comes after this time.
+    Failed(Duration),
+    /// No reply comes.
+    Hung,
+    /// A limit refuses it at once. The time is that of `Retry-After`.
+    Limited(Duration),
+    /// The provider is down, or goes down after this time.
+    Down(Duration),
+}
+
 impl Traffic {
     /// Providers that nobody has called yet.
     pub const fn new(providers: Providers, failures: CallFailures, seed: u64) -> Self {
@@ -116,6 +132,26 @@ impl Traffic {
         call.failures += 1;
         call.refusals += u64::from(is_refused);
         Attempt { ends, retry: Some(ends + pause), is_refused }
+    }
+
+    /// Serves the request with this number, of a program that has its own timeouts and retries.
+    pub fn serve(
+        &mut self,
+        agent: usize,
+        number: u64,
+        (thinking, tokens): (&CallTime, u64),
+        now: Time,
+    ) -> Served {
+        let mut fates = self.call(agent, number, thinking).fates.without_timeout();
+        let (succeeds, takes) = fates.draw();
+        self.tokens = vec![tokens];
+        match self.refusal(agent, now, takes) {
+            Some(Refusal { retry_after: Some(wait), .. }) => Served::Limited(wait),
+            Some(Refusal { at, .. }) => Served::Down(at.since(now)),
+            None if succeeds => Served::Answered(takes),
+            None if takes == Duration::LONGEST => Served::Hung,
+            None => Served::Failed(takes),
+        }
     }
 
     fn backoff(&self, call: &mut Call) -> Duration {
