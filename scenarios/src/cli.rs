@@ -51,6 +51,7 @@ agree. It injects faults, checks safety and liveness, and measures the cost.
   Compare protocols          synod curve raft pbft hotstuff
   Prepare a design review    synod review etcd
   Try a team of agents       synod compare decision agents=5 competence=80%
+  Test your agents' code     synod job -- python3 agents.py
   Test your own servers      synod init, then synod test cluster.toml
 
   Run a protocol or a file   synod raft crash=leader

@@ -157,7 +157,13 @@ impl Counterexample {
 
     fn new(point: Point, outcome: Outcome, origin: String, file: Result<PathBuf, String>) -> Self {
         let setup = point.simulation.setup();
-        Self { faults: shrink::in_words(setup.nodes, &setup.faults), point, outcome, origin, file }
+        Self {
+            faults: shrink::in_words(&point.resolved(), setup.nodes, &setup.faults),
+            point,
+            outcome,
+            origin,
+            file,
+        }
     }
 }
 
@@ -239,7 +245,9 @@ fn run_on(
     let mut named = BTreeSet::from_iter(kinds.iter().flatten().copied());
     named.extend(written.iter().map(|spec| policy.name(&spec.fault)));
 
-    let faults = policy.names().map(|name| (name, 0)).collect();
+    let has_job =
+        scenario.points[0].simulation.programs().is_some_and(|it| it.incident_kinds().is_some());
+    let faults = policy.names().filter(|_| !has_job).map(|name| (name, 0)).collect();
     let mut client = Client {
         task,
         faults,
@@ -428,5 +436,6 @@ fn is_bare(point: &Point, outcome: &Outcome) -> bool {
     let first_operation = Time::ZERO + point.simulation.workload().start;
     Policy::of(point.entry).is_slow(point)
         && point.simulation.setup().faults.is_empty()
+        && crate::load::machines::incidents(&point.resolved()).is_empty()
         && outcome.breaches.first().is_some_and(|it| it.at < first_operation)
 }

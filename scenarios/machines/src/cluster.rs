@@ -3,9 +3,10 @@
 //! `keys` is the file as it is written, and `layout` what follows from it. `simulation` makes each run, in which `driver`
 //! hands operations to a client, and `history`, `patterns` and `assertions` check what comes of them.
 
-mod words;
+pub(crate) mod words;
 mod keys;
 mod layout;
+mod with_job;
 mod workload;
 mod commands;
 pub(crate) mod history;

@@ -239,6 +239,11 @@ impl Disk {
         Snapshot { image, attributes, link_targets }
     }
 
+    /// Whether no process has changed it since its boot. To adopt a file changes nothing that a process could see.
+    pub(crate) fn is_unchanged(&self) -> bool {
+        self.log.iter().all(|change| matches!(change, Change::Adopt(..)))
+    }
+
     /// Fills a new disk. The pages stay shared until they are written.
     pub(crate) fn restore(&mut self, snapshot: &Snapshot) {
         assert!(self.log.is_empty(), "only a new disk is restored");

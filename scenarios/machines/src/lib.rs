@@ -43,6 +43,7 @@ mod system;
 mod tcp;
 mod udp;
 mod node;
+mod job;
 mod cluster;
 #[cfg(feature = "closures")]
 pub mod fs;

@@ -8,6 +8,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 #[cfg(feature = "closures")]
 pub use self::events::subscribe;
+use crate::job::JOB_HOST;
 use crate::machine::{Machine, Output};
 pub(crate) use sim_core::machine::words::{LOSES, READS, WRITES};
 
@@ -49,7 +50,10 @@ fn listening() -> Option<Machine> {
 
 /// Adds a line of the current node, if those are wanted.
 pub fn tell(line: impl FnOnce() -> String) {
-    if let Some(machine) = listening() {
+    // The story of a job is told in its requests, and not in its bytes and files.
+    let is_told =
+        |machine: &Machine| machine.system().job().is_none() || machine.label() != JOB_HOST;
+    if let Some(machine) = listening().filter(is_told) {
         let line = line() + &actor();
         machine.lock().outputs.push(Output::Log(line));
     }

@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
 use sim_core::id::NodeId;
+use sim_core::machine::words::SEGMENT;
 use sim_core::message::Message;
 use sim_core::rng::{Draw, Stream, Streams};
 use sim_core::time::{Duration, Time};
@@ -40,16 +41,23 @@ pub enum Packet {
     Unreachable([u16; 2]),
     /// Makes a node take a step after another has woken one of its tasks.
     Wake,
+    /// An incident kills the job.
+    Kill,
 }
 
 impl fmt::Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Message(value) => value.fmt(f),
+            // The requests of a job have its keys, which no trace may store.
+            Self::Segment(segment) if segment.payload() > 0 && System::has_job() => {
+                write!(f, "{SEGMENT} of {} bytes", segment.payload())
+            }
             Self::Segment(segment) => segment.fmt(f),
             Self::Datagram(datagram) => datagram.fmt(f),
             Self::Unreachable([_, port]) => write!(f, "ICMP: nothing has UDP port {port}"),
             Self::Wake => f.write_str("a wake-up through shared memory"),
+            Self::Kill => f.write_str("the signal of an incident"),
         }
     }
 }
@@ -60,7 +68,7 @@ impl Packet {
         match self {
             Self::Segment(segment) => segment.payload() > 0,
             Self::Message(_) | Self::Datagram(_) => true,
-            Self::Unreachable(_) | Self::Wake => false,
+            Self::Unreachable(_) | Self::Wake | Self::Kill => false,
         }
     }
 
@@ -75,7 +83,7 @@ impl Message for Packet {
         64 + match self {
             Self::Segment(segment) => segment.payload(),
             Self::Datagram(datagram) => datagram.bytes.len() as u32,
-            Self::Message(_) | Self::Unreachable(_) | Self::Wake => 0,
+            Self::Message(_) | Self::Unreachable(_) | Self::Wake | Self::Kill => 0,
         }
     }
 }
@@ -286,7 +294,7 @@ impl Machine {
                 }
             }
             Packet::Unreachable([own, other]) => state.udp.refuse(own, (from, other)),
-            Packet::Wake => {}
+            Packet::Wake | Packet::Kill => {}
             Packet::Message(value) => {
                 let inbox = state.inboxes.entry(value.kind()).or_default();
                 inbox.messages.push_back((from, value));

@@ -125,6 +125,8 @@ pub enum Note {
     Operation(String, Meaning),
     /// An assertion of a program is violated.
     Assertion(String),
+    /// A property of a job has been checked, and is violated if there is a witness.
+    Judged(&'static str, Option<String>),
 }
 
 impl Note {
@@ -152,7 +154,7 @@ impl Debug for Note {
             Self::Ended | Self::Failed => f.write_str(ENDED),
             Self::Operation(words, _) => f.write_str(words),
             Self::Assertion(witness) => f.write_str(witness),
-            Self::Owes(..) | Self::Fulfils(..) => f.write_str(CALM),
+            Self::Owes(..) | Self::Fulfils(..) | Self::Judged(..) => f.write_str(CALM),
         }
     }
 }
@@ -166,7 +168,7 @@ impl Client<Self> for Tested {
 }
 
 /// The kernel measures these itself, except for the lost writes, which a cluster adds after its last round.
-const MEASURED: &[Described] = &[
+pub(crate) const MEASURED: &[Described] = &[
     Described::AVAILABILITY,
     Described::USUAL_LATENCY,
     Described::LOST_WRITES,

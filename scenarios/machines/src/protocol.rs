@@ -4,6 +4,7 @@ mod life;
 mod faults;
 mod client;
 mod lines;
+mod job;
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -27,6 +28,7 @@ use crate::config::Config;
 use crate::disk::{Guarantee, Receipt, Rules, WRITE_BACK_INTERVAL};
 use crate::duties::RECOVERY;
 use crate::invariant::NO_PANIC;
+use crate::job::JOB;
 use crate::machine::{Machine, Output, Packet};
 use crate::operations::Operations;
 use crate::problem::{Note, Tested};
@@ -72,6 +74,8 @@ pub enum Timer {
     LastRound,
     /// A process that was asked to shut down has had its time.
     Grace,
+    /// A job has had its time.
+    Deadline,
 }
 
 /// One boot of a machine.
@@ -171,7 +175,8 @@ impl Hosted {
         }
 
         let next = state.tcp.flush(|to, segment| self.send(to, Packet::Segment(segment), ctx));
-        for (peer, reason) in state.tcp.reset_peers.drain(..) {
+        let is_told = machine.system().job().is_none();
+        for (peer, reason) in state.tcp.reset_peers.drain(..).filter(|_| is_told) {
             ctx.log(format!("{RESETS} {}: {reason}", self.machine.system().label(peer)));
         }
         next
@@ -207,6 +212,10 @@ impl Hosted {
         }
         if !system.is_node(ctx.me()) && system.is_node(to) {
             self.operations.note_sent(to, &packet);
+        }
+        if let Some(own) = system.job().filter(|_| ctx.me() == JOB) {
+            let host = job::looked_up(&packet).filter(|it| !own.keys.unreachable.contains(it));
+            system.run().job.strangers.extend(host);
         }
         ctx.send(to, packet);
     }
@@ -340,6 +349,9 @@ impl Protocol for Hosted {
         }
 
         let system = machine.system();
+        if let Some(job) = system.job().filter(|_| id.index() == system.nodes.len()) {
+            Self::watch_job(job, ctx);
+        }
         let cluster =
             system.cluster.as_ref().filter(|_| !system.is_node(id) && makes_operations(id));
         let driver =
@@ -381,6 +393,9 @@ impl Protocol for Hosted {
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
+        if matches!(packet, Packet::Kill) {
+            return self.kill_job(ctx);
+        }
         let machine = self.machine.clone();
         let system = machine.system();
         if !system.is_node(ctx.me()) && system.is_node(from) {
@@ -406,6 +421,7 @@ impl Protocol for Hosted {
                 }
             }
             Timer::Restart => self.restart(ctx),
+            Timer::Deadline => Self::check_deadline(ctx),
             Timer::Grace => self.end_grace(ctx),
             Timer::Steady => self.become_steady(ctx),
             Timer::ReadBack => self.read_back(ctx),

@@ -15,6 +15,7 @@ const MOST_NAMED: usize = 20;
 
 const CHUNK_BYTES: u64 = 1 << 20;
 
+#[derive(Clone)]
 struct Read {
     /// Differs once it has changed, and is cheap to get.
     stamp: u64,
@@ -38,6 +39,11 @@ impl RealFiles {
 
     pub(crate) fn note_folder(&mut self, key: &Path, names: &impl std::hash::Hash) {
         self.note(key, Read { stamp: Digest::of(names), is_installed: true, is_folder: true });
+    }
+
+    /// Adds what was read before a run began.
+    pub(crate) fn extend(&mut self, earlier: &Self) {
+        self.read.extend(earlier.read.clone());
     }
 
     fn note(&mut self, key: &Path, read: Read) {

@@ -4,6 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use crate::Program;
+use crate::job::JOB;
 use crate::machine::Machine;
 use crate::system::Client;
 
@@ -67,11 +68,15 @@ pub(crate) fn spawn(_task: impl Future<Output = ()> + 'static) {
     tokio::task::spawn_local(_task);
 }
 
+type Launch = fn(&Machine, &Program) -> io::Result<Box<dyn Runtime>>;
+
 /// What runs real programs.
 pub(crate) struct Tracer {
     /// Tries whether one can be launched.
     pub(crate) check: fn(&Program) -> io::Result<()>,
-    pub(crate) boot: fn(&Machine, &Program) -> io::Result<Box<dyn Runtime>>,
+    pub(crate) boot: Launch,
+    /// The same from a start that runs share.
+    pub(crate) boot_warm: Launch,
     pub(crate) kill_all: fn(),
 }
 
@@ -107,7 +112,11 @@ pub(crate) fn execute(machine: &Machine, program: &Program) -> Result<Box<dyn Ru
     if machine.system().seen().fatal.is_some() {
         return Err("is not started again".to_owned());
     }
-    trace(program, |tracer| (tracer.boot)(machine, program))
+
+    let (system, is_job) = (machine.system(), machine.lock().id == JOB);
+    let is_warm =
+        is_job && system.run().job.starts == 1 && system.job().is_some_and(|job| job.keys.snapshot);
+    trace(program, |tracer| if is_warm { tracer.boot_warm } else { tracer.boot }(machine, program))
 }
 
 /// Ends the programs of a search that no longer answers.

@@ -20,6 +20,8 @@ use crate::disk::{Disk, Rules};
 use crate::duties::Duty;
 use crate::evidence::Counts;
 use crate::invariant::{Invariant, Predicate};
+use crate::job::Job;
+use crate::job::ledger::Ledger;
 use crate::members::Members;
 use crate::problem::Op;
 use crate::read_back::{ReadBack, Reader};
@@ -48,6 +50,8 @@ pub enum Node {
     Closure(Arc<dyn Fn(usize) -> Task + Send + Sync>),
     /// It is executed.
     Program(Program),
+    /// Synod plays the provider of a job, or some of its tools.
+    Service,
 }
 
 /// What a test or a file has set up, and what its runs have seen.
@@ -143,6 +147,7 @@ pub(crate) struct Run {
     /// What all deployments so far have set on each machine.
     pub(crate) deployed: BTreeMap<NodeId, Variables>,
     pub(crate) history: History,
+    pub(crate) job: Ledger,
     pub(crate) assertions: Assertions,
     pub(crate) printed: Vec<(Time, Line)>,
     /// The bytes and the lines that its programs have written to their output.
@@ -250,8 +255,17 @@ impl System {
     pub fn programs(&self) -> impl Iterator<Item = (usize, &Program)> {
         self.nodes.iter().enumerate().filter_map(|(index, node)| match node {
             Node::Program(program) => Some((index, program)),
-            Node::Closure(_) => None,
+            Node::Closure(_) | Node::Service => None,
         })
+    }
+
+    pub(crate) fn job(&self) -> Option<&Job> {
+        self.cluster.as_ref()?.job.as_ref()
+    }
+
+    /// Whether the system of this thread has one.
+    pub(crate) fn has_job() -> bool {
+        CURRENT.with_borrow(|system| system.as_ref().is_some_and(|it| it.job().is_some()))
     }
 
     pub(crate) fn client_count(&self) -> usize {
@@ -262,7 +276,7 @@ impl System {
     pub(crate) fn program_of(&self, host: NodeId) -> Option<&Program> {
         match self.nodes.get(host.index()) {
             Some(Node::Program(program)) => Some(program),
-            Some(Node::Closure(_)) => None,
+            Some(Node::Closure(_) | Node::Service) => None,
             None => self.cluster.as_ref()?.client_programs().get(host.index() - self.nodes.len()),
         }
     }

@@ -11,6 +11,7 @@ pub(crate) enum Added {
     Curve,
     Review,
     Init,
+    Job,
 }
 
 /// The options of a sweep that a review has too.
@@ -22,8 +23,8 @@ const WORDS_OF_REVIEWS: &str = "A log or store, a system, or its configuration f
     chooses the failures, and for=60s is the length of the cut";
 
 impl Added {
-    pub(crate) const ALL: [Self; 5] =
-        [Self::Maelstrom, Self::Go, Self::Curve, Self::Review, Self::Init];
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Maelstrom, Self::Go, Self::Curve, Self::Review, Self::Init, Self::Job];
 
     pub(crate) const fn name(self) -> &'static str {
         match self {
@@ -32,6 +33,7 @@ impl Added {
             Self::Curve => crate::load::curve::CURVE,
             Self::Review => "review",
             Self::Init => "init",
+            Self::Job => crate::load::machines::JOB,
         }
     }
 
@@ -48,6 +50,7 @@ impl Added {
                 "Find the peak throughput of logs and stores, and draw latency against throughput",
             ),
             Self::Review => review(sweep),
+            Self::Job => job(sweep),
             Self::Init => Command::new(self.name())
                 .about("Write a small server, its client, and a file that tests them under faults")
                 .arg(
@@ -86,4 +89,69 @@ fn review(sweep: &Command) -> Command {
         });
     }
     review
+}
+
+fn job(sweep: &Command) -> Command {
+    let option = |id: &'static str, long: &'static str, value: &'static str, help: &'static str| {
+        Arg::new(id).long(long).value_name(value).help(help)
+    };
+    let (count, many) = (|| clap::value_parser!(u32), clap::ArgAction::Append);
+    let shared = |id: &str| {
+        sweep.get_arguments().find(|it| it.get_id() == id).expect("a sweep has it").clone()
+    };
+
+    Command::new(Added::Job.name())
+        .about("Test a program of agents against a simulated provider of models")
+        .args([
+            Arg::new("program")
+                .value_name("PROGRAM")
+                .required(true)
+                .num_args(1..)
+                .last(true)
+                .help("The program and its arguments, such as: -- python3 agents.py"),
+            option("deadline", "deadline", "TIME", "It must end within this time; default: 1h"),
+            option("most_calls", "most-calls", "N", "It may send so many requests to the provider")
+                .value_parser(count()),
+            option(
+                "most_cost",
+                "most-cost",
+                "COST",
+                "Its calls may cost so much, at the prices of --team",
+            )
+            .value_parser(clap::value_parser!(f64)),
+            option("result", "result", "REGEX", "A line of its output must match this"),
+            option(
+                "tolerates",
+                "tolerates",
+                "N",
+                "It must succeed after so many failures; default: 3",
+            )
+            .value_parser(count()),
+            option("team", "team", "FILE", "The models, with their times and prices"),
+            option(
+                "tool",
+                "tool",
+                "URL",
+                "An endpoint that counts effects, such as http://payments/refunds",
+            )
+            .action(many.clone()),
+            option(
+                "unreachable",
+                "unreachable",
+                "HOST",
+                "A host that it may look for in vain, such as that of its telemetry",
+            )
+            .action(many.clone()),
+            option("env", "env", "NAME=VALUE", "A variable of the program; none is inherited")
+                .action(many),
+            option(
+                "save",
+                "save",
+                "FILE",
+                "Write the scenario to this new file; default: below results",
+            )
+            .value_parser(clap::value_parser!(std::path::PathBuf)),
+            shared("seeds").help("The cases of the search; default: 0..100"),
+            shared("jobs"),
+        ])
 }

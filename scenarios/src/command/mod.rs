@@ -4,6 +4,7 @@ pub(crate) mod threads;
 mod honoured;
 mod machines;
 pub(crate) mod init;
+pub(crate) mod job;
 mod curve;
 mod save;
 mod shown;

@@ -70,6 +70,15 @@ pub(super) fn translate(
             let folder = own.get_one::<PathBuf>("folder").cloned().unwrap_or_default();
             return crate::command::init::init(&folder).map(ControlFlow::Break);
         }
+        Some(Added::Job) => {
+            let matches = parse(&words);
+            let (_, own) = matches.subcommand().expect("the line names a command");
+            let test = crate::command::job::words(own, terminal)?;
+            words.splice(
+                1..,
+                test.into_iter().chain(globals(&matches).into_iter().map(OsString::from)),
+            );
+        }
         Some(Added::Curve) | None => {}
     }
     Ok(ControlFlow::Continue(Translated {
@@ -82,11 +91,17 @@ pub(super) fn translate(
 fn of_maelstrom(matches: &ArgMatches, terminal: &Terminal) -> Result<Vec<String>, Error> {
     let Maelstrom::Test(test) = arguments(matches);
     let mut own = maelstrom::words(&test, terminal)?;
+    own.extend(globals(matches));
+    Ok(own)
+}
+
+/// The options that every command has, as words.
+fn globals(matches: &ArgMatches) -> Vec<String> {
     let flags = ["quiet", "verbose"].into_iter().filter(|it| matches.get_flag(it));
-    own.extend(flags.map(|flag| format!("--{flag}")));
+    let mut own = Vec::from_iter(flags.map(|flag| format!("--{flag}")));
     for option in ["format", "color"] {
         let values = matches.get_raw(option).into_iter().flatten();
         own.extend(values.map(|value| format!("--{option}={}", value.display())));
     }
-    Ok(own)
+    own
 }

@@ -26,6 +26,7 @@ pub(crate) mod answers;
 mod election;
 mod network;
 mod team;
+mod script;
 
 pub use measured::numbers;
 
@@ -224,7 +225,8 @@ fn read_value(key: &str, settings: &mut Settings, files: &mut Files<'_>) -> Resu
         (has_file("round_trip"), has_file("latency") && ["network", "link"].contains(&key));
     let takes_loss = !fields.contains_key("loss");
     let lists_machines =
-        fields.get("machine").is_some_and(|it| matches!(it.settings.value, Value::List(_)));
+        fields.get("machine").is_some_and(|it| matches!(it.settings.value, Value::List(_)))
+            || fields.get("job").is_some_and(|it| it.settings.get("command").is_some());
     let mut loss = None;
     for (key, Field { key: origin, settings }) in fields.iter_mut() {
         match key.as_str() {
@@ -236,7 +238,8 @@ fn read_value(key: &str, settings: &mut Settings, files: &mut Files<'_>) -> Resu
                 });
             }
             // The names in these are the user's, and their paths are for the programs.
-            "machine" | "client" | "vars" if lists_machines => {}
+            "machine" | "client" | "vars" | "job" if lists_machines => {}
+            "answer" if lists_machines => script::read(settings, files)?,
             // Those of a profile are read once it is applied.
             "answers" | "ballots" | "operations" | "topology" => {}
             _ => read_value(key, settings, files)?,

@@ -30,6 +30,10 @@ const SAID: [&str; 13] = [
     "workload.answers",
 ];
 
+/// These tables of a file of machines are too long for a heading.
+const TABLES_OF_MACHINES: [&str; 9] =
+    ["client", "vars", "search", "job", "agent", "providers", "answer", "tool", "incident"];
+
 /// The longest value that is repeated.
 const LONGEST: usize = 28;
 
@@ -74,7 +78,7 @@ pub(crate) fn settings(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec
             || path == curve::RATE && curve::is_asked(root);
         if catalog::is_built_in(&source.name)
             || is_varied
-            || ["protocol.client", "protocol.vars", "protocol.search"].contains(&path.as_str())
+            || TABLES_OF_MACHINES.iter().any(|key| path.strip_prefix("protocol.") == Some(key))
                 && machines::is_listed_in(root)
             || SAID.iter().any(|it| path.starts_with(it))
         {

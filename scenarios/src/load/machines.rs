@@ -4,7 +4,7 @@
 
 use std::sync::OnceLock;
 
-use serde_json::json;
+use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::setup::Setup;
@@ -12,19 +12,32 @@ use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
 use super::defaults::NEWEST;
+use super::derived::{Assumed, DEFAULT};
 use super::variant;
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{items, merge, splice, table, take, text_of, word};
 use crate::base::values::settings_at;
+use crate::team::TEAM;
 use crate::team::names::{self, Names};
 
 /// The `kind` of their protocol.
 pub(crate) const MACHINES: &str = "machines";
 
+/// The key of the one program that calls models, and that of its faults.
+pub(crate) const JOB: &str = "job";
+pub(crate) const INCIDENT: &str = "incident";
+
 /// The keys that such a file has at its top, and that belong to its protocol.
-pub(crate) const KEYS: [&str; 20] = [
+pub(crate) const KEYS: [&str; 27] = [
     "machine",
     "client",
+    JOB,
+    "agent",
+    "providers",
+    "answer",
+    "tool",
+    INCIDENT,
+    "folder",
     "vars",
     "search",
     "timescale",
@@ -79,7 +92,7 @@ pub(crate) fn entry() -> Option<&'static Entry> {
 pub(crate) fn is_listed_in(root: &Settings) -> bool {
     match root.get("protocol") {
         Some(protocol) => protocol.get("kind").and_then(text_of) == Some(MACHINES),
-        None => root.get("machine").is_some(),
+        None => root.get("machine").or_else(|| root.get(JOB)).is_some(),
     }
 }
 
@@ -88,12 +101,20 @@ pub(super) fn lift(root: &mut Settings) {
     if !is_listed_in(root) {
         return;
     }
+    // The team of a job is its models, and has no nodes. The name of its file stays until that is read.
+    let has_job = root.get(JOB).or_else(|| root.at("protocol.job")).is_some();
+    if has_job && root.get(TEAM).is_some_and(|team| !items(team).is_empty()) {
+        let team = take(root, TEAM).expect("it is there");
+        _ = splice(root, "agent", team.key, team.settings);
+    }
+
     let (own, _) = root.split(&KEYS);
     for key in KEYS {
         take(root, key);
     }
 
-    let origin = own.field("machine").map_or(root.origin, |field| field.key);
+    let origin =
+        own.field("machine").or_else(|| own.field(JOB)).map_or(root.origin, |field| field.key);
     let inherited = take(root, "protocol").map(|field| field.settings);
     let protocol =
         merge(inherited.unwrap_or_else(|| table(origin, [("kind", word(MACHINES, origin))])), own);
@@ -108,7 +129,7 @@ pub(super) fn choose_seeds(root: &mut Settings) {
     }
 }
 
-fn set_default(root: &mut Settings, path: &str, value: &serde_json::Value) {
+fn set_default(root: &mut Settings, path: &str, value: &Json) {
     if root.at(path).is_none() {
         _ = splice(root, path, Origin(0), settings_at(value, Origin(0)));
     }
@@ -118,7 +139,7 @@ fn set_default(root: &mut Settings, path: &str, value: &serde_json::Value) {
 pub(super) fn words_of(protocol: &Settings) -> Vec<String> {
     let machines = protocol.get("machine").map(items).unwrap_or_default();
     let mut words = Vec::new();
-    for table in machines.iter().chain(protocol.get("client")) {
+    for table in machines.iter().chain(protocol.get("client")).chain(protocol.get(JOB)) {
         let keys = ["command", "prepare"].into_iter().chain(OPERATIONS);
         for command in keys.filter_map(|key| table.at(key)) {
             words
@@ -164,7 +185,10 @@ pub(super) fn complete(root: &mut Settings, entry: &Entry, errors: &mut Vec<Diag
     set_default(root, "workload.timeout", &json!(timescale));
     set_default(root, "linger", &json!(timescale));
     set_default(root, "patience", &json!(timescale * PATIENCE));
-    end_load_in_time(root, timescale);
+    match serde_json::from_value::<Duration>(config[JOB]["deadline"].clone()) {
+        Ok(deadline) => await_job(root, &config, deadline + timescale * 2 * PATIENCE),
+        Err(_) => end_load_in_time(root, timescale),
+    }
 
     for (node, host) in hosts.iter().enumerate() {
         if let Some(flaw) = names::flaw(host).filter(|_| *host != NodeId(node as u32).to_string()) {
@@ -187,4 +211,61 @@ fn end_load_in_time(root: &mut Settings, timescale: Duration) {
         let rest = (timescale * LAST_ROUND).min(Duration::from_nanos(horizon.as_nanos() / 2));
         set_default(root, "workload.until", &json!(horizon.saturating_sub(rest)));
     }
+}
+
+/// Lets a run last until its job has ended. The load of the kernel's client means nothing there.
+fn await_job(root: &mut Settings, config: &Json, longest: Duration) {
+    let start_up: Duration =
+        serde_json::from_value(config["start_up"].clone()).expect("it has a default");
+    set_default(root, "horizon", &json!(start_up + longest));
+    set_default(root, "workload.requests", &json!(1));
+}
+
+/// The incidents in the document of a case.
+pub(crate) fn incidents(document: &Json) -> &[Json] {
+    document["protocol"][INCIDENT].as_array().map_or(&[], Vec::as_slice)
+}
+
+/// The same in words, if the document has a job.
+pub(crate) fn incidents_in_words(document: &Json) -> Option<String> {
+    document["protocol"][JOB].as_object()?;
+    let mut all = Vec::new();
+    for incident in incidents(document) {
+        let (kind, host) =
+            (incident["kind"].as_str()?, incident["at"].as_str().unwrap_or("the provider"));
+        let mut words = format!("{kind} at request {} to {host}", incident["request"]);
+        match (incident["times"].as_u64(), incident["for"].as_str()) {
+            (Some(times @ 2..), _) => words += &format!(", {times} times in a row"),
+            (_, Some(length)) => words += &format!(", for {length}"),
+            _ => {}
+        }
+        all.push(words);
+    }
+    Some(if all.is_empty() { "no incident".to_owned() } else { all.join("; ") })
+}
+
+/// What a document lets go wrong at the provider and the tools of its job, in words.
+#[cfg(feature = "command-line")]
+pub(crate) fn faults_of_job(document: &Json) -> Vec<String> {
+    let protocol = &document["protocol"];
+    let mut all =
+        Vec::from_iter(incidents_in_words(document).filter(|_| !incidents(document).is_empty()));
+    for (key, value) in protocol["providers"].as_object().into_iter().flatten() {
+        all.push(clean(&format!("{key}={}", crate::base::values::text(value))));
+    }
+
+    let agents = protocol["agent"].as_array().map_or(&[][..], Vec::as_slice);
+    let fails = |agent: &Json| !agent["call_errors"].is_null() || !agent["call_hangs"].is_null();
+    all.extend(agents.iter().any(fails).then(|| "calls that fail".to_owned()));
+    all
+}
+
+/// That the models of a job have the usual time, if some have.
+pub(super) fn assumed(root: &Settings) -> Option<Assumed> {
+    let agents = root
+        .at("protocol.job")
+        .map(|_| root.at("protocol.agent").map(items).unwrap_or_default())?;
+    let is_open = agents.is_empty() || agents.iter().any(|agent| agent.get("thinking").is_none());
+    let (path, words) = ("thinking".to_owned(), "a model call takes 2–10 s".to_owned());
+    is_open.then_some(Assumed { path, words, reason: DEFAULT })
 }

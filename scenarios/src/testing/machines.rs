@@ -19,6 +19,7 @@ use crate::debug::policy::Policy;
 use crate::findings::evaluate::{Answer, verdict_code, worst};
 use crate::findings::status::Status;
 use crate::load::draft::provenance::Provenance;
+use crate::load::machines::incidents;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::output::suite::{Case, Suite};
@@ -71,6 +72,7 @@ fn programs(point: &Point) -> &dyn Programs {
 pub(crate) fn style(point: &Point, whole: &str) -> Style<'static> {
     Style {
         is_of_machines: true,
+        has_job: programs(point).incident_kinds().is_some(),
         has_clients: json!(point.simulation.config())["client"].is_object(),
         names: point.names(),
         whole: whole.to_owned(),
@@ -113,8 +115,12 @@ fn task(
 
     // As in a test in Rust, a file that writes its faults gets no others unless it names them.
     let written = &point.simulation.setup().faults;
-    let named = texts("faults").or_else(|| (!written.is_empty()).then(Vec::new));
-    let all = Vec::from_iter(Policy::of(point.entry).names());
+    let has_written = !written.is_empty() || !incidents(&point.resolved()).is_empty();
+    let named = texts("faults").or_else(|| has_written.then(Vec::new));
+    let all = match programs(point).incident_kinds() {
+        Some(kinds) => kinds.to_vec(),
+        None => Vec::from_iter(Policy::of(point.entry).names()),
+    };
     let mut kinds = Vec::new();
     for name in named.iter().flatten() {
         let Some(kind) = all.iter().find(|kind| *kind == name) else {
@@ -310,7 +316,8 @@ fn tell_pass(
     };
 
     let (name, point) = (clean(&scenario.name), &scenario.points[0]);
-    let start_up = Some(Policy::of(point.entry).start_up(point)).filter(|time| !time.is_zero());
+    let start_up = Some(Policy::of(point.entry).start_up(point))
+        .filter(|time| !time.is_zero() && programs(point).incident_kinds().is_none());
     let details = summary::details(evidence, found, style(point, "").has_clients, start_up);
     let time = std::time::Duration::from_nanos(simulated.as_nanos());
     let mut lines = match missing.is_empty() {

@@ -49,6 +49,8 @@ const SHORTEST_SERIES: usize = 3;
 pub struct Style<'a> {
     /// Whether the nodes are machines, whose timers and segments are left out.
     pub is_of_machines: bool,
+    /// Whether the first of them is a job, of whose output the indented lines are left out, such as those of a traceback.
+    pub(crate) has_job: bool,
     /// Whether it has clients.
     pub has_clients: bool,
     /// The nodes that have a second name, which a line above the story gives.
@@ -73,6 +75,7 @@ impl Default for Style<'_> {
     fn default() -> Self {
         Self {
             is_of_machines: false,
+            has_job: false,
             has_clients: true,
             aliases: Vec::new(),
             names: Names::default(),
@@ -180,8 +183,12 @@ fn seconds(time: Time) -> f64 {
 fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
     let is_told = |step: &&Step| match step.kind {
         StepKind::Send | StepKind::Violation => false,
+        StepKind::Deliver if style.has_job => false,
         StepKind::Boot => step.at > Time::ZERO,
         StepKind::Fault if step.what.starts_with("GST") => false,
+        _ if style.has_job && !style.is_whole && step.what.starts_with(&format!("{PRINTS}  ")) => {
+            false
+        }
         _ => !style.is_of_machines || is_of_code(step),
     };
     let merged = with_misses(steps);

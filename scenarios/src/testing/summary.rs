@@ -93,9 +93,11 @@ pub fn details(
 }
 
 fn list(mut kinds: Vec<(&str, u64)>, found: &Found) -> String {
-    let all = kinds.len();
-    kinds
-        .retain(|(kind, _)| all <= MOST_NAMES || MAIN.contains(kind) || found.named.contains(kind));
+    // A job has only its incidents, which are few.
+    let (all, is_of_job) = (kinds.len(), found.faults.is_empty());
+    kinds.retain(|(kind, _)| {
+        is_of_job || all <= MOST_NAMES || MAIN.contains(kind) || found.named.contains(kind)
+    });
     kinds.sort_by_key(|(kind, _)| MAIN.iter().position(|main| main == kind).unwrap_or(MAIN.len()));
 
     let mut words = Vec::new();

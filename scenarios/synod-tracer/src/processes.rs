@@ -96,6 +96,11 @@ pub trait Processes {
     /// Whether the test wants a call to fail.
     fn declines(&self, function: &str) -> bool;
 
+    /// Whether later runs could go on from this process as it is now, and are meant to.
+    fn wants_copy(&self) -> bool;
+    /// Hears that such a copy has been made.
+    fn note_copy(&self);
+
     /// Adds a copy of this process, whose first thread must be started next. Returns its view of the system.
     fn fork(&self) -> Result<Arc<dyn Os>>;
     /// Waits until a child has executed another program, or has ended.

@@ -30,6 +30,7 @@ mod identity;
 mod facts;
 mod select;
 mod calls;
+mod frozen;
 
 use std::io;
 use std::path::PathBuf;
@@ -37,6 +38,7 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use self::affinity::Pinned;
+pub use self::frozen::Frozen;
 use self::launch::Launched;
 use self::process::{Process, Tree};
 use self::thread::Thread;
@@ -72,7 +74,7 @@ impl Traced {
         let Launched { child, tracee, auxiliary } = self.first.take().expect("it starts once");
         launch::fill_auxiliary_vector(&tracee, auxiliary, os)?;
         let process = Process::new(&self.tree, child, Default::default(), os);
-        Thread::spawn(os, &process, tracee, &[], 0).map(drop)
+        Thread::spawn(os, &process, tracee, &[], [0; 2]).map(drop)
     }
 
     /// Ends all traced processes, for a test that has given up on the thread which owns them.

@@ -1,6 +1,7 @@
 //! The command line, driven from outside: each test is a claim about the program as people use it.
 
 mod agents;
+mod agent_jobs;
 mod answer_files;
 mod answer_mappings;
 mod answers;

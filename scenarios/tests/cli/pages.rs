@@ -12,8 +12,9 @@ use rayon::prelude::*;
 use crate::driver::{Desk, require};
 use crate::page::{Command, Page, is_updating};
 
-/// Pages that other tests follow: four have programs of their own, and the tables of one are read too.
-const FOLLOWED_ELSEWHERE: [&str; 5] = [
+/// Pages that other tests follow: five have programs of their own, and the tables of one are read too.
+const FOLLOWED_ELSEWHERE: [&str; 6] = [
+    "docs/agent-code.md",
     "docs/any-server.md",
     "docs/benchmarks.md",
     "docs/experiments.md",

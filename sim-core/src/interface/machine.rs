@@ -88,6 +88,12 @@ pub trait Programs: Send + Sync {
 
     /// Returns the digest of the real file with such a name.
     fn digest(&self, name: &str) -> Option<String>;
+
+    /// Returns the kinds of incident if its first program is a job. A search draws those in place of faults.
+    fn incident_kinds(&self) -> Option<&'static [&'static str]>;
+
+    /// Returns the tables of the incidents for the case with this number, from 0. `None` if there is nothing to hit.
+    fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<serde_json::Value>>;
 }
 
 /// Checks a history in Jepsen's JSON against the model or the level of isolation with this name.

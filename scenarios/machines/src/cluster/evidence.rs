@@ -11,6 +11,7 @@ use super::assertions::ASSERTIONS;
 use super::history::{ISOLATION, LINEARIZABILITY};
 use super::patterns::NEVER;
 use crate::duties::RECOVERY;
+use crate::job::ledger::{BUDGET, EFFECTS, RESULT};
 use crate::system::Run;
 use crate::{System, lock};
 
@@ -29,6 +30,9 @@ impl Cluster {
             let needs = match known.property {
                 LINEARIZABILITY | ISOLATION => "no operation found a write that had succeeded",
                 NEVER => "no program printed a line",
+                BUDGET => "the job made no call that counts",
+                EFFECTS => "no request to a tool had an effect",
+                RESULT => "the job never succeeded",
                 _ => "no run came to its end",
             };
             let has_last_round = self.clients.is_empty() || run.history.is_last_round_over;
@@ -42,11 +46,18 @@ impl Cluster {
             );
         }
         self.add_goals(&run, &mut evidence);
+        if let Some(job) = &self.job {
+            evidence.injected.clear();
+            run.job.add_doubts(job, &mut evidence);
+        }
 
         for first in seen.declined.values().take(1) {
             evidence.doubt("a declined call failed", first.clone(), "What it does was not tested");
         }
-        if let Some(line) = &seen.first_printed_panic {
+        // That of a job has ended it, and its result says so.
+        if let Some(line) =
+            seen.first_printed_panic.as_ref().filter(|_| self.job.is_none() || self.hosts.len() > 1)
+        {
             evidence.doubt(
                 "a program printed a panic",
                 line.clone(),
@@ -74,6 +85,9 @@ impl Cluster {
                 format!("no `kill` found a process whose command line matches {pattern:?}"),
             );
         }
+        if let Some(job) = &self.job {
+            run.job.add_goals(job, evidence);
+        }
         run.assertions.add_to(evidence);
     }
 
@@ -81,6 +95,9 @@ impl Cluster {
     pub(super) fn marks(&self, run: &Run) -> Vec<(&'static str, u64)> {
         let mut evidence = Evidence::default();
         self.add_goals(run, &mut evidence);
+        if let Some(job) = &self.job {
+            run.job.add_incidents(job, &mut evidence);
+        }
 
         let (mut names, mut marks) = (lock(&NAMES), Vec::new());
         for (name, goal) in evidence.goals {

@@ -5,11 +5,13 @@ use std::path::PathBuf;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::providers::Providers;
 use sim_core::time::Duration;
 use sim_core::transactions::Isolation;
 
 use super::words::{Command, Scalar};
 use crate::config::{FileSystem, Tearing};
+use crate::job::keys::{Agent, Answer, Incident, JobKeys, Tool};
 
 const CAVEAT: &str = "Computing takes no time, so boots and recoveries are too short.";
 
@@ -24,6 +26,30 @@ pub(super) struct Keys {
     /// The program that makes the operations.
     #[schemars(extend("x-drawn" = false))]
     pub(super) client: Option<Client>,
+    /// A program that calls models and tools, ends, and prints a result. It is the first machine.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) job: Option<JobKeys>,
+    /// The models of that job. Without any, the provider serves all.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) agent: Vec<Agent>,
+    /// The limits and the outage of their providers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) providers: Option<Providers>,
+    /// What the models answer.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) answer: Vec<Answer>,
+    /// The endpoints at which the job has effects.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) tool: Vec<Tool>,
+    /// Faults that hit single requests of the job.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) incident: Vec<Incident>,
     /// Values for `{{name}}` in commands, variables and files.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     #[schemars(extend("x-drawn" = false))]
@@ -96,6 +122,12 @@ impl Default for Keys {
         Self {
             machine: Vec::new(),
             client: None,
+            job: None,
+            agent: Vec::new(),
+            providers: None,
+            answer: Vec::new(),
+            tool: Vec::new(),
+            incident: Vec::new(),
             vars: BTreeMap::new(),
             search: None,
             timescale: Duration::from_secs(1),

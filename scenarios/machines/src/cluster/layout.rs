@@ -13,6 +13,7 @@ use super::keys::{Client, Group, Keys, Workload};
 use super::words::{Command, Scalar, Values, is_name};
 use super::{assertions, history, patterns};
 use crate::hosts::address;
+use crate::job::Job;
 use crate::program::MOST_PROCESSES;
 use crate::{Node, Program, System};
 
@@ -26,8 +27,8 @@ const OF_HOST: [&str; 4] = ["host", "index", "number", "address"];
 
 pub(super) struct Host {
     pub(super) name: String,
-    /// The place of its `[[machine]]` in the file.
-    pub(super) group: usize,
+    /// The place of its `[[machine]]` in the file; `None` for a job.
+    pub(super) group: Option<usize>,
     pub(super) program: Program,
     pub(super) prepare: Option<Program>,
     /// The earlier host on whose prepared disk `prepare` runs.
@@ -46,6 +47,7 @@ pub(crate) struct Cluster {
     pub(super) asked: Vec<NodeId>,
     pub(super) never: Vec<Regex>,
     pub(super) sometimes: Vec<Regex>,
+    pub(crate) job: Option<Job>,
     kill_process: Option<Regex>,
     pub(super) errors: Vec<ConfigError>,
 }
@@ -60,13 +62,18 @@ impl Cluster {
             asked: Vec::new(),
             never: Vec::new(),
             sometimes: Vec::new(),
+            job: None,
             kill_process: None,
             errors: Vec::new(),
         };
         cluster.check_settings();
-        for (place, group) in keys.machine.iter().enumerate() {
-            cluster.add_group(group, place);
+        if let Some(job) = &keys.job {
+            cluster.add_group(&Group::of_job(job), None);
         }
+        for (place, group) in keys.machine.iter().enumerate() {
+            cluster.add_group(group, Some(place));
+        }
+        cluster.add_services();
         if let Some(client) = &keys.client {
             cluster.add_clients(client, clients);
         }
@@ -91,7 +98,7 @@ impl Cluster {
 
     fn check_settings(&mut self) {
         let hour = Duration::from_secs(3_600);
-        if self.keys.machine.is_empty() {
+        if self.keys.machine.is_empty() && self.keys.job.is_none() {
             self.refuse("machine", "add a table [[machine]] with a `name` and a `command`");
         }
         if !(Duration::from_millis(10)..=hour).contains(&self.keys.timescale) {
@@ -116,7 +123,8 @@ impl Cluster {
 
     /// A misspelt variable would leave the intended one as it is, and the run would test something else.
     fn check_use_of_variables(&mut self) {
-        let texts = serde_json::json!([self.keys.machine, self.keys.client]).to_string();
+        let texts =
+            serde_json::json!([self.keys.machine, self.keys.client, self.keys.job]).to_string();
         let (used, unused): (Vec<_>, Vec<_>) = self
             .keys
             .vars
@@ -142,8 +150,8 @@ impl Cluster {
         Values(vars.chain(OF_HOST.map(str::to_owned).into_iter().zip(own)).collect())
     }
 
-    fn add_group(&mut self, group: &Group, place: usize) {
-        let path = &format!("machine[{place}]");
+    fn add_group(&mut self, group: &Group, place: Option<usize>) {
+        let path = &place.map_or("job".to_owned(), |place| format!("machine[{place}]"));
         let count = group.count.unwrap_or(1);
         if count == 0 || count.saturating_add(self.hosts.len() as u32) > MOST_HOSTS {
             let reason =
@@ -357,7 +365,8 @@ impl Cluster {
     }
 
     pub(crate) fn name(&self, node: NodeId) -> Option<&str> {
-        self.hosts.get(node.index()).map(|host| host.name.as_str())
+        let own = self.hosts.get(node.index()).map(|host| host.name.as_str());
+        own.or_else(|| self.job.as_ref()?.service(node))
     }
 
     pub(crate) fn program_of(&self, node: NodeId) -> &Program {
@@ -389,13 +398,17 @@ impl Cluster {
     }
 
     /// That of one run, or of one question to the kernel.
-    pub(super) fn system(self: &Arc<Self>) -> System {
+    pub(crate) fn system(self: &Arc<Self>) -> System {
         let mut system = System::default();
         for (node, host) in self.hosts.iter().enumerate() {
             system.nodes.push(Node::Program(host.program.clone()));
             system.names.push((host.name.clone(), node));
         }
         system.invariants = history::invariants(self.keys.client.as_ref());
+        if let Some(job) = &self.job {
+            system.nodes.extend(job.services.iter().map(|_| Node::Service));
+            system.invariants.extend(job.invariants());
+        }
         system.invariants.extend(patterns::invariants(self));
         system.invariants.push(assertions::invariant());
 

@@ -24,7 +24,7 @@ const STEP: Duration = Duration::from_micros(10);
 
 pub(crate) struct Prepared {
     /// The digest of all that it was made from.
-    key: u64,
+    pub(crate) key: u64,
     pub(crate) disk: Snapshot,
     pub(super) real_files: BTreeSet<String>,
 }

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use schemars::JsonSchema as _;
 use serde_json::{Value as Json, json};
@@ -13,11 +13,11 @@ use sim_core::digest::Digest;
 use sim_core::durability::NO_LOST_WRITE;
 use sim_core::edition::Edition;
 use sim_core::fault::When;
-use sim_core::harm::{Count, Harm};
+use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::NodeId;
 use sim_core::machine::{Evidence, Judge, Programs};
-use sim_core::meaning::{Column, Described};
-use sim_core::outcome::{Judgement, Measure, Metrics, Outcome, Verdict};
+use sim_core::meaning::{Column, Described, meanings, metrics};
+use sim_core::outcome::{Judgement, Measure, Metric, Metrics, Outcome, Verdict};
 use sim_core::protocol::{Contract, Premises};
 use sim_core::settings::{ConfigError, Field, Origin, Settings, SettingsError, Value};
 use sim_core::setup::Setup;
@@ -33,20 +33,51 @@ use super::patterns::NEVER;
 use super::{Cluster, export};
 use crate::duties::RECOVERY;
 use crate::invariant::NO_PANIC;
+use crate::job::ledger::{self, BUDGET, DEADLINE, EFFECTS, RESULT};
+use crate::job::{Requests, incidents};
 use crate::protocol::{DISK, GRACE};
-use crate::{Hosted, System, lock, real_files, runtime, strictness};
+use crate::{Hosted, System, lock, problem, real_files, runtime, strictness};
 
 /// An event with its system calls takes about so many times as long as an event of Raft.
 const SLOWNESS: u64 = 300;
 
 const PLAIN: Entry = Entry::of::<Hosted>();
 
+/// The metrics of any machines, and then those of a job.
+const MEASURED: [Described; problem::MEASURED.len() + ledger::MEASURED.len()] = {
+    let (mut all, mut place) = ([problem::MEASURED[0]; _], 0);
+    while place < all.len() {
+        all[place] = match place.checked_sub(problem::MEASURED.len()) {
+            Some(of_job) => ledger::MEASURED[of_job],
+            None => problem::MEASURED[place],
+        };
+        place += 1;
+    }
+    all
+};
+
+static METRICS: [Metric; MEASURED.len()] = metrics(&MEASURED);
+
 static ENTRY: Entry = Entry {
     name: "machines",
     summary: "real programs on simulated machines",
     problem: "operations",
     problem_summary: "the operations of clients that are programs",
-    properties: &[LINEARIZABILITY, ISOLATION, NO_LOST_WRITE, NEVER, ASSERTIONS, NO_PANIC, RECOVERY],
+    properties: &[
+        LINEARIZABILITY,
+        ISOLATION,
+        NO_LOST_WRITE,
+        NEVER,
+        ASSERTIONS,
+        NO_PANIC,
+        RECOVERY,
+        DEADLINE,
+        RESULT,
+        BUDGET,
+        EFFECTS,
+    ],
+    metrics: &METRICS,
+    meanings: &meanings::<{ MEASURED.len() }>(&MEASURED),
     marks: &[DISK],
     keys: |generator| {
         let [_, load] = (PLAIN.keys)(generator);
@@ -133,6 +164,7 @@ fn build(
         upgrades,
         last_evidence: Mutex::default(),
         files_read: Mutex::default(),
+        requests: OnceLock::new(),
     }))
 }
 
@@ -142,6 +174,8 @@ struct Machines {
     upgrades: Vec<Cluster>,
     last_evidence: Mutex<Evidence>,
     files_read: Mutex<BTreeSet<String>>,
+    /// Those of a job in its first run, at which incidents are aimed.
+    requests: OnceLock<Requests>,
 }
 
 impl Machines {
@@ -152,8 +186,8 @@ impl Machines {
 
     /// The same for all cases of a search.
     fn identity(&self) -> u64 {
-        let Keys { machine, client, vars, folder, work_limit, .. } = &self.cluster.keys;
-        Digest::of(&json!([machine, client, vars, folder, work_limit]).to_string())
+        let Keys { machine, client, job, vars, folder, work_limit, .. } = &self.cluster.keys;
+        Digest::of(&json!([machine, client, job, vars, folder, work_limit]).to_string())
     }
 
     fn end_of_load(&self) -> Duration {
@@ -249,6 +283,12 @@ impl Machines {
                 (Metrics::default(), Vec::new(), Vec::new());
             outcome.gauges.iter_mut().for_each(|(_, measure)| *measure = Measure::None);
         }
+        let job = self.cluster.job.as_ref();
+        if job.is_some() {
+            outcome.metrics.tokens_count = Measure::Value(run.job.tokens as f64);
+        }
+        let of_job = job.map_or([Measure::None; _], |job| run.job.measures(job));
+        outcome.gauges.extend(METRICS[problem::MEASURED.len()..].iter().zip(of_job));
 
         let is_unjudged = |name: &str| {
             outcome
@@ -256,7 +296,8 @@ impl Machines {
                 .iter()
                 .any(|it| it.property == name && it.judgement == Judgement::NotJudged)
         };
-        let lacks_last_round = !self.cluster.clients.is_empty() && !run.history.is_last_round_over;
+        let lacks_last_round = !self.cluster.clients.is_empty() && !run.history.is_last_round_over
+            || job.is_some() && run.job.end.is_none();
         let (verdict, reason) = match (outcome.verdict, outcome.first_violation()) {
             (Verdict::Unsafe, Some(end)) if end.property == NO_PANIC => {
                 (Verdict::Panicked, end.witness.lines().next().unwrap_or_default().to_owned())
@@ -265,7 +306,8 @@ impl Machines {
                 (Verdict::Inconclusive, "short_horizon".to_owned())
             }
             (Verdict::Pass, _)
-                if [LINEARIZABILITY, ISOLATION, NO_LOST_WRITE].into_iter().any(is_unjudged) =>
+                if [LINEARIZABILITY, ISOLATION, NO_LOST_WRITE].into_iter().any(is_unjudged)
+                    || job.is_some() && !run.job.has_called() =>
             {
                 (Verdict::Inconclusive, "nothing_due".to_owned())
             }
@@ -286,7 +328,8 @@ fn files_of(system: &System) -> BTreeSet<String> {
 
 impl Programs for Machines {
     fn hosts(&self) -> Vec<String> {
-        self.cluster.hosts.iter().map(|host| host.name.clone()).collect()
+        let services = self.cluster.job.iter().flat_map(|job| &job.services);
+        self.cluster.hosts.iter().map(|host| &host.name).chain(services).cloned().collect()
     }
 
     fn admit(&self) -> Result<(), String> {
@@ -345,6 +388,19 @@ impl Programs for Machines {
 
     fn digest(&self, name: &str) -> Option<String> {
         real_files::digest(&self.cluster.keys.folder.join(name)).ok()
+    }
+
+    fn incident_kinds(&self) -> Option<&'static [&'static str]> {
+        self.cluster.job.as_ref().map(|_| &incidents::NAMES[..])
+    }
+
+    fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<Json>> {
+        let requests = self.requests.get_or_init(|| {
+            let (_, (), system) = self.around((0, false), |inner| (inner.run(0), ()));
+            system.map(|system| system.run().job.requests.clone()).unwrap_or_default()
+        });
+        let drawn = self.cluster.job.as_ref()?.draw(number, requests, only);
+        (!requests.is_empty()).then(|| drawn.iter().map(|incident| json!(incident)).collect())
     }
 }
 
@@ -430,13 +486,20 @@ impl Simulation for Machines {
     }
 
     fn columns(&self) -> &'static [Column] {
-        &COLUMNS
+        if self.cluster.job.is_some() { &ledger::COLUMNS } else { &COLUMNS }
     }
 
     fn harms(&self) -> &'static [Harm] {
+        if self.cluster.job.is_some() {
+            return ledger::HARMS;
+        }
         let is_read_back =
             self.cluster.keys.client.as_ref().is_some_and(|it| it.workload.is_read_back());
         if is_read_back { LOST_WRITES } else { &[] }
+    }
+
+    fn figures(&self) -> &'static [Figure] {
+        if self.cluster.job.is_some() { ledger::FIGURES } else { &[] }
     }
 
     fn liveness(&self) -> Vec<&'static str> {

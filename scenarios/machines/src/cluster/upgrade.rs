@@ -71,7 +71,7 @@ impl Cluster {
                 _ => true,
             };
             if targets.0.iter().any(can_be) {
-                groups.push(host.group);
+                groups.extend(host.group);
             }
         }
         groups.dedup();

@@ -65,7 +65,7 @@ impl<'de> Deserialize<'de> for Scalar {
 /// A program and its arguments: one line with the quotes of a shell, or a list of words.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(untagged)]
-pub(super) enum Command {
+pub(crate) enum Command {
     Line(String),
     Words(Vec<Scalar>),
 }

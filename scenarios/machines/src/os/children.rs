@@ -91,6 +91,14 @@ impl Thread {
 }
 
 impl Processes for Thread {
+    fn wants_copy(&self) -> bool {
+        self.program().is_warming_up && self.is_self_contained()
+    }
+
+    fn note_copy(&self) {
+        *lock(&self.program().copied_at) = Some(self.moment());
+    }
+
     fn set_real(&self, real: Weak<dyn RealProcess>) {
         self.process.life().real = Some(real);
     }

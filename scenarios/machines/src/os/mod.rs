@@ -31,6 +31,7 @@ mod locks;
 mod refusal;
 mod panic_lines;
 mod console;
+mod moment;
 mod program;
 mod children;
 mod executables;
@@ -39,5 +40,7 @@ mod signal_files;
 mod segments;
 #[cfg(target_arch = "x86_64")]
 pub(super) mod traced;
+#[cfg(target_arch = "x86_64")]
+mod warm;
 #[cfg(feature = "closures")]
 pub(super) mod threaded;

@@ -131,6 +131,8 @@ impl Options {
             [SOL_SOCKET, SO_SNDBUFFORCE] => [SOL_SOCKET, SO_SNDBUF],
             [SOL_SOCKET, SO_RCVBUFFORCE] => [SOL_SOCKET, SO_RCVBUF],
             [SOL_SOCKET, SO_RCVLOWAT] if value == 1_i32.to_ne_bytes() => return Ok(()),
+            // The resolver of glibc asks nothing without this, and a job must tell which host it looks for.
+            [SOL_IP, IP_RECVERR] if crate::System::has_job() => return Ok(()),
             [SOL_SOCKET, SO_SNDLOWAT] => return Err(Errno(ENOPROTOOPT)),
             _ => key,
         };

@@ -34,6 +34,9 @@ pub(super) struct Own {
     pub(super) console: Mutex<Console>,
     /// Whether a fault has asked it to shut down.
     pub(super) is_stopping: AtomicBool,
+    /// Whether it runs only so that runs can share its start, and when it was last copied for that.
+    pub(super) is_warming_up: bool,
+    pub(super) copied_at: Mutex<Option<super::moment::Moment>>,
 }
 
 impl Thread {

@@ -10,10 +10,11 @@ use std::time::Duration;
 use std::{env, io};
 
 use synod_tracer::libc::{AT_FDCWD, O_RDONLY, O_WRONLY, SIGKILL, SIGTERM};
-use synod_tracer::{At, Result, Signal, Traced};
+use synod_tracer::{At, Frozen, Result, Signal, Traced};
 
 use super::console::Console;
 use super::descriptors::Kind;
+use super::moment::Moment;
 use super::pipes::End;
 use super::process::INIT;
 use super::program::Own;
@@ -25,15 +26,19 @@ use crate::program::{HOME, Program};
 use crate::runtime::{Input, Runtime, Tracer, Victim};
 use crate::supervisor::Cause;
 
-pub(crate) const TRACER: Tracer = Tracer { check, boot, kill_all: Traced::kill_all };
+pub(crate) const TRACER: Tracer =
+    Tracer { check, boot, boot_warm: super::warm::boot, kill_all: Traced::kill_all };
 
 const HOSTS: &str = "/etc/hosts";
 
-struct Executed {
+pub(super) struct Executed {
     tree: Arc<Tree>,
     /// The end of the pipe from which a client reads.
     input: End,
-    _traced: Traced,
+    /// It is there once the process has been started.
+    traced: Option<Traced>,
+    /// The time that is left of a start which runs share.
+    asleep: Duration,
 }
 
 /// The absolute path, so that a program finds its own files as it would under a shell.
@@ -73,34 +78,85 @@ fn check(program: &Program) -> io::Result<()> {
 }
 
 fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
+    Ok(Box::new(execute(machine, program, false)?))
+}
+
+pub(super) fn execute(
+    machine: &Machine,
+    program: &Program,
+    is_warming_up: bool,
+) -> io::Result<Executed> {
     let (mut traced, executable) = launch(program)?;
     let system = machine.system();
     let key = executable.strip_prefix(&system.directory).unwrap_or(&executable);
     system.seen().real_files.note_file(key, &executable.metadata()?, true);
 
+    let (own, program) = own(machine, program);
+    let identity = own.user.map(|id| [id; 3]);
+    let tree = Tree::new(machine.clone(), machine.life(), Some(Own { is_warming_up, ..own }));
+    tree.first.inherited().executable = executable;
+    tree.first.inherited().identity = identity;
+    Executed::start(tree, &program, |kernel| traced.start(kernel).map(|()| traced))
+}
+
+/// Goes on from a copy of the program's process.
+pub(super) fn resume(
+    machine: &Machine,
+    program: &Program,
+    frozen: &Frozen,
+    moment: &Moment,
+) -> io::Result<Executed> {
+    let (own, program) = own(machine, program);
+    let tree = Tree::with_id(moment.id, machine.clone(), machine.life(), Some(own));
+    let first = Arc::clone(&tree.first);
+    let mut executed = Executed::start(tree, &program, |kernel| frozen.thaw(kernel))?;
+
+    // The paths of its files were meant from the directory in which it started.
+    *first.inherited() = moment.inherited.clone();
+    executed.asleep = moment.elapsed;
+    Ok(executed)
+}
+
+/// Also returns the program with the files that its user needs.
+fn own(machine: &Machine, program: &Program) -> (Own, Program) {
     let (user, program) = super::users::with_user(program);
     let own = Own {
         user,
         most_processes: program.processes,
         memory: program.memory,
-        console: Console::new(system.cluster.is_some()).into(),
+        console: Console::new(machine.system().cluster.is_some()).into(),
         ..Own::default()
     };
-    let tree = Tree::new(machine.clone(), machine.life(), Some(own));
-    tree.first.inherited().executable = executable;
-    tree.first.inherited().identity = user.map(|id| [id; 3]);
+    (own, program)
+}
 
-    let kernel = Thread::of_kernel(&tree);
-    let [reader, input] = End::pair(None);
-    let reads_lines = !system.is_node(machine.lock().id)
-        && !system.cluster.as_ref().is_some_and(|cluster| cluster.has_commands());
-    let stdin = if reads_lines { Kind::Pipe(reader) } else { Kind::Null };
-    let started = prepare(&kernel, &program, stdin).and_then(|()| traced.start(&kernel));
-    let executed = Executed { tree, input, _traced: traced };
-    match started {
-        Ok(()) => Ok(Box::new(executed)),
-        Err(synod_tracer::Error::Errno(number)) => Err(io::Error::from_raw_os_error(number)),
-        Err(other) => unreachable!("nothing is refused before the first call: {other:?}"),
+impl Executed {
+    fn start(
+        tree: Arc<Tree>,
+        program: &Program,
+        begin: impl FnOnce(&Thread) -> Result<Traced>,
+    ) -> io::Result<Self> {
+        let (kernel, system) = (Thread::of_kernel(&tree), tree.machine.system());
+        let [reader, input] = End::pair(None);
+        let reads_lines = !system.is_node(tree.machine.lock().id)
+            && !system.cluster.as_ref().is_some_and(|cluster| cluster.has_commands());
+        let stdin = if reads_lines { Kind::Pipe(reader) } else { Kind::Null };
+
+        let mut executed = Self { tree, input, traced: None, asleep: Duration::ZERO };
+        match prepare(&kernel, program, stdin).and_then(|()| begin(&kernel)) {
+            Ok(traced) => executed.traced = Some(traced),
+            Err(synod_tracer::Error::Errno(number)) => {
+                return Err(io::Error::from_raw_os_error(number));
+            }
+            Err(other) => unreachable!("nothing is refused before the first call: {other:?}"),
+        }
+        Ok(executed)
+    }
+
+    /// The last copy of a process that is warming up.
+    pub(super) fn take_copy(&self) -> Option<(Frozen, Moment)> {
+        let moment = lock(&self.tree.program.as_ref()?.copied_at).take()?;
+        Some((self.traced.as_ref()?.take_frozen()?, moment))
     }
 }
 
@@ -156,7 +212,8 @@ impl Runtime for Executed {
         if self.tree.machine.system().run().has_failed {
             return None;
         }
-        self.tree.run()
+        self.asleep = self.asleep.saturating_sub(passed);
+        if self.asleep.is_zero() { self.tree.run() } else { Some(self.asleep) }
     }
 
     fn ask_to_stop(&self) -> bool {

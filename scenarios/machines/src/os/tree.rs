@@ -74,8 +74,13 @@ pub(super) struct Tree {
 
 impl Tree {
     pub(super) fn new(machine: Machine, seed: u64, program: Option<Own>) -> Arc<Self> {
+        Self::with_id(REAL_PROCESS_IDS + seed as u32 % REAL_PROCESS_IDS, machine, seed, program)
+    }
+
+    /// The same for a first process that has its number already.
+    pub(super) fn with_id(id: u32, machine: Machine, seed: u64, program: Option<Own>) -> Arc<Self> {
         let descriptors = if program.is_some() { Table::default() } else { Table::new(seed) };
-        let first = Process::first(REAL_PROCESS_IDS + seed as u32 % REAL_PROCESS_IDS, descriptors);
+        let first = Process::first(id, descriptors);
         let uptime_at_start = machine.lock().uptime_at_start;
         let tree = Arc::new(Self {
             machine,

@@ -10,6 +10,8 @@ use super::{Hosted, RUNTIMES, Timer, real, with_causes};
 use crate::Program;
 use crate::cluster::driver::Driver;
 use crate::duties::Duty;
+use crate::job::JOB;
+use crate::job::server::Server;
 use crate::machine::Machine;
 use crate::problem::Note;
 use crate::runtime::{self, Input};
@@ -23,8 +25,17 @@ impl Hosted {
             return;
         }
 
-        // The settings have only the latest deployment, but a machine keeps what earlier ones installed.
         let system = System::current();
+        if let Some(job) = system.job() {
+            if job.service(ctx.me()).is_some() {
+                return self.start(None, ctx);
+            } else if ctx.me() == JOB && !Self::is_job_due(job, ctx) {
+                return;
+            }
+            system.run().job.starts += u32::from(ctx.me() == JOB);
+        }
+
+        // The settings have only the latest deployment, but a machine keeps what earlier ones installed.
         system.run().deployed.entry(ctx.me()).or_default().extend(ctx.config().vars.clone());
         let deployed = &system.run().deployed[&ctx.me()].clone();
         match system.cluster.as_ref().filter(|_| !deployed.is_empty()) {
@@ -38,7 +49,7 @@ impl Hosted {
         }
     }
 
-    /// Without a program, it runs a closure.
+    /// Without a program, it runs a closure or a service.
     pub(super) fn start(&mut self, program: Option<&Program>, ctx: &mut Context<'_, Self>) {
         let (system, machine, id) = (System::current(), self.machine.clone(), ctx.me());
         machine.lock().inboxes.clear();
@@ -56,6 +67,9 @@ impl Hosted {
                 Ok(runtime) => runtime,
                 Err(reason) => return self.supervise(Cause::Unsupported, &reason, ctx),
             },
+            None if matches!(system.nodes.get(id.index()), Some(Node::Service)) => {
+                Box::new(Server::new(&machine))
+            }
             None => runtime::boot(
                 &machine,
                 machine.life(),
@@ -114,6 +128,9 @@ impl Hosted {
         }
 
         let system = System::current();
+        if let Some(job) = system.job().filter(|_| ctx.me() == JOB && cause != Cause::Unsupported) {
+            return self.end_job(job, (cause, text), ctx);
+        }
         let waited = self.machine.lock().tcp.time_without_answer();
         self.machine.give_up_after(waited);
 
@@ -196,7 +213,16 @@ impl Hosted {
     pub(super) fn restart(&mut self, ctx: &mut Context<'_, Self>) {
         // A pause may have held back the timer, so that a kill came too late to cancel it.
         if self.kills == 0 && !Self::has_process(ctx) {
-            ctx.log("starts again".to_owned());
+            let system = System::current();
+            let run = system.run();
+            // A job that has waited for its start, or has ended, does not start again.
+            let is_again = system.job().is_none()
+                || ctx.me() != JOB
+                || run.job.starts > 0 && run.job.end.is_none();
+            drop(run);
+            if is_again {
+                ctx.log("starts again".to_owned());
+            }
             self.start_process(ctx);
         }
     }

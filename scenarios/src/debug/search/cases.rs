@@ -6,6 +6,7 @@ use records::guard::{guarded, shielded};
 use serde_json::{Value as Json, json};
 use sim_core::audit::AUDITS;
 use sim_core::fault::FaultKind;
+use sim_core::machine::Programs;
 use sim_core::protocol_event::ProtocolEventKind;
 use sim_core::setup::Setup;
 use sim_core::simulation::Simulation;
@@ -17,6 +18,7 @@ use crate::debug::policy::Policy;
 use crate::debug::shrink::{expected_at, judged};
 use crate::load::draft::provenance::Provenance;
 use crate::load::draw::Draw;
+use crate::load::machines::{INCIDENT, incidents};
 use crate::load::placement::{self, PLACEMENT};
 use crate::load::point::{self, Point};
 use crate::load::scenario::Scenario;
@@ -165,7 +167,10 @@ impl<'a> Swarm<'a> {
 
     /// Whether cases have faults of this kind.
     pub(crate) fn draws(&self, kind: &str) -> bool {
-        self.bases.iter().any(|it| it.stage(it.point.simulation.as_ref()).draws(kind))
+        self.bases.iter().any(|base| match base.job() {
+            Some((_, kinds)) => kinds.contains(&kind),
+            None => base.stage(base.point.simulation.as_ref()).draws(kind),
+        })
     }
 
     /// Learns how many disk events there are to aim at. No batch of a test depends on the threads, so its cases still repeat.
@@ -217,7 +222,7 @@ impl<'a> Swarm<'a> {
         let (mut dice, limit) = (Dice::new(number), base.point.simulation.setup().limits.events);
         // Some settings are refused only together with the load.
         let (point, way, drawn) = (0..4).find_map(|_| {
-            let (mut document, way, drawn) = base.document(turn, &mut dice);
+            let (mut document, way, drawn) = base.document(turn, &mut dice)?;
             document["limits"]["events"] = json!(limit.min(events));
             let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
             Some((point.ok()?, way, drawn))
@@ -348,12 +353,30 @@ impl<'a> Base<'a> {
     fn can_be_shortened(&self) -> bool {
         let simulation = &self.point.simulation;
         !self.is_whole
+            && self.job().is_none()
             && simulation.workload().operations.is_empty()
             && simulation.setup().order.is_none()
     }
 
+    /// Its programs and the kinds of incident, if it has a job.
+    fn job(&self) -> Option<(&'a dyn Programs, &'static [&'static str])> {
+        let programs = self.point.simulation.programs()?;
+        Some((programs, programs.incident_kinds()?))
+    }
+
     /// The scenario of a case, how it was drawn, and the paths of its drawn settings.
-    fn document(&self, turn: u64, dice: &mut Dice) -> (Json, &'static str, Vec<String>) {
+    fn document(&self, turn: u64, dice: &mut Dice) -> Option<(Json, &'static str, Vec<String>)> {
+        let Some(((programs, _), number)) = self.job().zip(turn.checked_sub(1)) else {
+            return Some(self.with_faults(turn, dice));
+        };
+        let (mut document, drawn) =
+            (self.document.clone(), programs.draw_incidents(number, self.only)?);
+        document["protocol"][INCIDENT] = json!([incidents(&self.document), &drawn].concat());
+        Some((document, "drawn incidents", Vec::new()))
+    }
+
+    /// The same with drawn settings and faults.
+    fn with_faults(&self, turn: u64, dice: &mut Dice) -> (Json, &'static str, Vec<String>) {
         let (setup, workload) = (self.point.simulation.setup(), self.point.simulation.workload());
         let place = turn % self.period();
         if place == 0 {

@@ -20,6 +20,7 @@ mod settings;
 mod single;
 mod written;
 mod trial;
+mod incidents;
 mod passes;
 
 use records::guard::guarded;

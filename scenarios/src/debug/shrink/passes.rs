@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::document::{self, Step};
 use super::{Allow, Case, Shrinker, Shrunk};
+use crate::load::machines::JOB;
 
 impl Shrinker<'_> {
     /// All passes, from the coarse to the fine.
@@ -14,6 +15,11 @@ impl Shrinker<'_> {
     /// While targets are still roles and draws, one seed fails as well as another and a smaller
     /// cluster as a large one; so strikes are thinned out first, and get their names in the end.
     pub(super) fn all(&mut self) {
+        if self.best.document["protocol"][JOB].is_object() {
+            self.pass(Self::leave_out_incidents);
+            return self.pass(Self::hit_less_often);
+        }
+
         // Shorter runs make each later try of a program cheaper.
         while self.task.point.simulation.slowness() > 1 {
             let before = self.best.horizon;

@@ -38,12 +38,14 @@ pub fn headline(shrunk: &Shrunk) -> String {
 
 /// What is left, in a sentence: `3 nodes; crash n0 at 60ms for 5ms`.
 pub fn sentence(case: &Case) -> String {
-    in_words(case.nodes, &Vec::from_iter(entries(&case.document).iter().filter_map(spec)))
+    let faults = Vec::from_iter(entries(&case.document).iter().filter_map(spec));
+    in_words(&case.document, case.nodes, &faults)
 }
 
-pub(crate) fn in_words(nodes: u32, faults: &[FaultSpec]) -> String {
+pub(crate) fn in_words(document: &Json, nodes: u32, faults: &[FaultSpec]) -> String {
     let nodes = if nodes == 1 { "1 node".to_owned() } else { format!("{nodes} nodes") };
-    let parts: Vec<String> = [nodes].into_iter().chain(faults.iter().map(strike)).collect();
+    let first = crate::load::machines::incidents_in_words(document).unwrap_or(nodes);
+    let parts: Vec<String> = [first].into_iter().chain(faults.iter().map(strike)).collect();
     parts.join("; ")
 }
 

@@ -159,7 +159,7 @@ impl<'a> Values<'a> {
                 inline(&value.split(',').map(|name| json!({ "name": name, "weight": 1 })).collect())
             }
             // Its period is also the size of its burst, so `60/min` is not `1/s`.
-            path if ["workload.rate_limit", "workload.token_limit"]
+            path if ["workload.rate_limit", "workload.token_limit", "protocol.providers"]
                 .iter()
                 .any(|it| path.starts_with(it)) =>
             {

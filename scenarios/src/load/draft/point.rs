@@ -173,6 +173,7 @@ pub(super) fn choose_protocol(draft: &mut Draft<Context>) -> Step {
             (context.entry, context.flags) = (Some(entry), flags::apply(root, entry, errors));
             if entry.name == machines::MACHINES {
                 context.derived.names = machines::complete(root, entry, errors);
+                context.derived.assumed.extend(machines::assumed(root));
             }
         }
         Err(error) => errors.push(error),

@@ -59,7 +59,9 @@ pub(super) fn merge_command_line(draft: &mut Draft<Context<'_>>) -> Step {
         apply_set(&mut draft.root, argument, sources, &mut draft.errors);
         machines::lift(&mut draft.root);
     }
-    Ok(data::read_later(&mut draft.root, None, find, sources)?)
+    data::read_later(&mut draft.root, None, find, sources)?;
+    machines::lift(&mut draft.root);
+    Ok(())
 }
 
 /// A team replaces the number of nodes that another file has, or an axis over it.

@@ -263,12 +263,27 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
     } else {
         all.push((Mark::Figures, format!("{values}; no significant difference.")));
     }
+    all.extend(time_and_cost_of_jobs(compared));
     all.extend(hidden_failover(compared).map(|text| (Mark::Figures, text)));
     all.extend(withdrawn(compared).into_iter().map(|text| (Mark::Caveat, text)));
     all.extend(lost_leaders(compared).map(|text| (Mark::Caveat, text)));
     all.extend(
         effect::unequal_totals(compared).map(|text| (Mark::Caveat, capitalised(&text) + ".")),
     );
+    all
+}
+
+/// Two versions of a job may fail equally often, and still differ in what their users ask about.
+fn time_and_cost_of_jobs(compared: &Compared<'_>) -> Vec<Marked> {
+    let metrics = Vec::from_iter(compared.ranking.columns.iter().map(|it| it.column.metric));
+    let mut all = Vec::new();
+    for (place, metric) in metrics.iter().enumerate() {
+        if metrics[FIXED] == "jobs_failed_ratio" && ["job_ms", "price_units"].contains(metric) {
+            let significant = effect::significant(compared, place).map(|it| format!("; {it}"));
+            let values = effect::values(compared, place);
+            all.push((Mark::Figures, format!("{values}{}.", significant.unwrap_or_default())));
+        }
+    }
     all
 }
 

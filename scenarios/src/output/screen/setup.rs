@@ -72,10 +72,13 @@ pub(crate) fn stays(setup: &Setup) -> bool {
 
 fn faults(point: &Point) -> String {
     let setup = point.simulation.setup();
-    let words: Vec<String> = match setup.faults.len() {
+    let mut words: Vec<String> = match setup.faults.len() {
         0..=NAMED => setup.faults.iter().map(|spec| fault(spec, point)).collect(),
         count => vec![format!("{count} faults")],
     };
+    if point.simulation.programs().is_some() {
+        words.extend(crate::load::machines::faults_of_job(&point.resolved()));
+    }
     let has_outage =
         || point.derived.written.iter().any(|path| path == crate::team::providers::DOWN);
     if words.is_empty() && setup.network.loss.is_never() && !has_outage() {

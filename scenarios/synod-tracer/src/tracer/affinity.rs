@@ -17,19 +17,25 @@ static TAKEN: Mutex<Vec<usize>> = Mutex::new(Vec::new());
 
 struct Cores {
     core: Option<usize>,
+    /// The set of that core.
+    chosen: cpu_set_t,
     before: cpu_set_t,
 }
 
 /// Once the last one is dropped, Linux may move the tracer to a core that is less busy.
 pub(super) struct Pinned {
-    _cores: Rc<Cores>,
+    cores: Rc<Cores>,
 }
 
 impl Pinned {
     pub(super) fn new() -> Self {
         let cores = CURRENT.with_borrow(Weak::upgrade).unwrap_or_else(|| Rc::new(Cores::choose()));
         CURRENT.set(Rc::downgrade(&cores));
-        Self { _cores: cores }
+        Self { cores }
+    }
+
+    pub(super) fn cores(&self) -> Option<cpu_set_t> {
+        self.cores.core.map(|_| self.cores.chosen)
     }
 }
 
@@ -51,7 +57,7 @@ impl Cores {
                 taken.push(core);
             }
             confine(&chosen);
-            Self { core, before }
+            Self { core, chosen, before }
         }
     }
 }

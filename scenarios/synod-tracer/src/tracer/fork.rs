@@ -54,19 +54,22 @@ impl Thread {
         tracee.store();
 
         let [parent_word, child_word, join_word] = words(arguments);
-        Self::spawn(&*self.os, &self.process, tracee, &[parent_word, child_word], join_word)
+        Self::spawn(&*self.os, &self.process, tracee, &[parent_word, child_word], [join_word, 0])
     }
 
     fn start_process(&self, arguments: [Argument; 6]) -> Result<usize> {
         let os = self.os.fork()?;
         let no_room =
             |_| Refused("but the real machine has no room for another process".to_owned());
-        let (child, tracee) = self.copy_process(arguments).map_err(no_room)?;
+        let [flags, stack, _, _, locals, _] = arguments.map(|it| it.0);
+        let (child, tracee) =
+            copy_process(&self.tracee, [flags, stack, locals]).map_err(no_room)?;
 
         let signals = lock(&self.process.signals).of_child();
         let process = Process::new(&self.process.tree, child, signals, &*os);
         let [parent_word, child_word, join_word] = words(arguments);
-        let id = Self::spawn(&*os, &process, tracee, &[child_word], join_word).map_err(no_room)?;
+        let id =
+            Self::spawn(&*os, &process, tracee, &[child_word], [join_word, 0]).map_err(no_room)?;
         drop(process);
         _ = self.tracee.write(parent_word, &[id as u32]);
 
@@ -77,26 +80,26 @@ impl Thread {
         }
         Ok(id)
     }
+}
 
-    /// Makes the real process, and leaves it where the call returns.
-    fn copy_process(
-        &self,
-        [flags, stack, _, _, locals, _]: [Argument; 6],
-    ) -> Result<(Child, Tracee)> {
-        let real_flags = flags.int() & (CLONE_VM | CLONE_SETTLS) | CLONE_PARENT;
-        let id = self.tracee.call(SYS_clone, &[real_flags as usize, stack.0, 0, 0, locals.0])?;
-        let child = Child::new(id as pid_t);
-        let mut tracee = Tracee::new(child.id(), child.id())?;
+/// Makes the real process, and leaves it where the call returns.
+pub(super) fn copy_process(
+    original: &Tracee,
+    [flags, stack, locals]: [usize; 3],
+) -> Result<(Child, Tracee)> {
+    let real_flags = flags as c_int & (CLONE_VM | CLONE_SETTLS) | CLONE_PARENT;
+    let id = original.call(SYS_clone, &[real_flags as usize, stack, 0, 0, locals])?;
+    let child = Child::new(id as pid_t);
+    let mut tracee = Tracee::new(child.id(), child.id())?;
 
-        // A wait for its threads names its group. Timers are not inherited.
-        tracee.call(SYS_setsid, &[])?;
-        launch::start_ticks(&tracee)?;
+    // A wait for its threads names its group. Timers are not inherited.
+    tracee.call(SYS_setsid, &[])?;
+    launch::start_ticks(&tracee)?;
 
-        let user_regs_struct { rsp, fs_base, .. } = tracee.registers;
-        tracee.registers = user_regs_struct { rax: 0, rsp, fs_base, ..self.tracee.registers };
-        tracee.store();
-        Ok((child, tracee))
-    }
+    let user_regs_struct { rsp, fs_base, .. } = tracee.registers;
+    tracee.registers = user_regs_struct { rax: 0, rsp, fs_base, ..original.registers };
+    tracee.store();
+    Ok((child, tracee))
 }
 
 /// Where the parent and the child want the new number, and the word that its end clears. Each is 0 if it is not wanted.

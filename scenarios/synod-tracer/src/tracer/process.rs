@@ -12,6 +12,7 @@ use std::sync::{Arc, Mutex, Weak};
 use libc::c_int;
 
 use super::child::Child;
+use super::frozen::Copied;
 use super::lock;
 use super::signals::Signals;
 use super::tracee::Tracee;
@@ -25,13 +26,21 @@ pub(super) struct Tree {
     pub(super) pages: File,
     /// The last reading of the processor's counter.
     pub(super) cycles: AtomicU64,
+    /// The latest copy of its only process.
+    pub(super) copied: Mutex<Option<Copied>>,
     processes: Mutex<Vec<Weak<Process>>>,
 }
 
 impl Tree {
     pub(super) fn new() -> io::Result<Self> {
         let (vdso, pages) = Vdso::new()?;
-        Ok(Self { vdso, pages, cycles: AtomicU64::new(0), processes: Mutex::default() })
+        Ok(Self {
+            vdso,
+            pages,
+            cycles: AtomicU64::new(0),
+            copied: Mutex::default(),
+            processes: Mutex::default(),
+        })
     }
 
     /// Kills the processes that an abandoned thread has kept.

@@ -33,6 +33,8 @@ pub(super) struct Thread {
     pub(super) robust_list: usize,
     /// The signal that it is about to get, after a real call that the tracer has made for that.
     pub(super) stopped_at: Option<c_int>,
+    /// Whether its process has been copied before the call that it makes next.
+    pub(super) is_frozen: bool,
     has_exited: bool,
     nap: Duration,
     /// The instructions of the loop in which it was last left.
@@ -55,7 +57,7 @@ impl Thread {
         process: &Arc<Process>,
         tracee: Tracee,
         id_words: &[usize],
-        join_word: usize,
+        [join_word, robust_list]: [usize; 2],
     ) -> Result<usize> {
         let mut id = 0;
         crate::threads::spawn(creator, |os| {
@@ -71,7 +73,8 @@ impl Thread {
                 process,
                 tracee,
                 join_word,
-                robust_list: 0,
+                robust_list,
+                is_frozen: false,
                 stopped_at: None,
                 has_exited: false,
                 nap: SHORTEST_NAP,
@@ -94,7 +97,7 @@ impl Thread {
                     } else {
                         self.nap = SHORTEST_NAP;
                     }
-                    if self.process.is_running() {
+                    if self.process.is_running() && !self.freeze() {
                         self.answer();
                     }
                 }
@@ -142,7 +145,7 @@ impl Thread {
     }
 
     /// Whether its node has no other thread.
-    fn is_alone(&self) -> bool {
+    pub(super) fn is_alone(&self) -> bool {
         lock(&self.process.threads).len() == 1 && !self.os.has_other_processes()
     }
 
