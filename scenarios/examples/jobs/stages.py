@@ -25,4 +25,6 @@ def ask(model: str, text: str, until: float) -> str | None:
 
 reviews = [ask(model, "Review the change.", time.monotonic() + 25 if IS_FIXED else end) for model in ("one", "two")]
 verdict = ask("chairman", f"Sum up: {reviews}", end)
-print("no time was left for the chairman" if verdict is None else f"verdict: {verdict}")
+if verdict is None:
+    sys.exit("no time was left for the chairman")
+print("verdict:", verdict)

@@ -48,7 +48,7 @@ pub(crate) fn words(matches: &ArgMatches, terminal: &Terminal) -> Result<Vec<OsS
     for url in texts("tool") {
         text += &format!("\n[[tool]]\n{}", in_toml("url", &json!(url)));
     }
-    fs::write(&file, text.trim_start()).map_err(Error::io("write", &file))?;
+    crate::base::text_file::write(&file, text.trim_start())?;
     terminal.note(&format!("scenario {}", file.display()));
 
     let mut words = vec!["test".into(), file.into_os_string()];

@@ -239,7 +239,7 @@ fn read_value(key: &str, settings: &mut Settings, files: &mut Files<'_>) -> Resu
             }
             // The names in these are the user's, and their paths are for the programs.
             "machine" | "client" | "vars" | "job" if lists_machines => {}
-            "answer" if lists_machines => script::read(settings, files)?,
+            "script" if lists_machines => script::read(settings, files)?,
             // Those of a profile are read once it is applied.
             "answers" | "ballots" | "operations" | "topology" => {}
             _ => read_value(key, settings, files)?,

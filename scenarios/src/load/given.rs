@@ -32,7 +32,7 @@ const SAID: [&str; 13] = [
 
 /// These tables of a file of machines are too long for a heading.
 const TABLES_OF_MACHINES: [&str; 9] =
-    ["client", "vars", "search", "job", "agent", "providers", "answer", "tool", "incident"];
+    ["client", "vars", "search", "job", "agent", "providers", "script", "tool", "incident"];
 
 /// The longest value that is repeated.
 const LONGEST: usize = 28;

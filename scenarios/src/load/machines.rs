@@ -34,7 +34,7 @@ pub(crate) const KEYS: [&str; 27] = [
     JOB,
     "agent",
     "providers",
-    "answer",
+    "script",
     "tool",
     INCIDENT,
     "folder",

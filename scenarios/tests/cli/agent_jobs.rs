@@ -28,12 +28,13 @@ fn incident(kind: &str, more: &str) -> String {
 fn mistakes_in_the_file_of_a_job_are_refused() {
     let (lost, priced) =
         (incident("lost-reply", ""), "[[agent]]\nname = \"m\"\ncompetence = \"80%\"");
+    desk_of("saved", "good", "").says("job --save job.py -- /bin/true", 2, "exists already");
     for (more, words) in [
         ("most_cost = 1", "needs an [[agent]] with a `price`"),
         ("result = \".*\"", "matches every line"),
         ("env.OPENAI_API_KEY = \"a\"", "needs no key"),
         ("[[tool]]\nurl = \"https://pay\"", "TLS is not simulated"),
-        ("[[answer]]\nwhen = \"a\"", "either `answer`"),
+        ("[[script]]\nwhen = \"a\"", "either `answer`"),
         ("[providers]\nprovider_down = \"b\"", "no [[agent]] has the provider"),
         (&lost, "only at a tool"),
         (priced, "has `wrong` texts"),
@@ -75,7 +76,14 @@ fn each_check_of_a_job_fails_a_bad_one() {
         ("stubborn", "deadline = \"3m\"", "has not ended within 180s"),
         ("stubborn", "most_calls = 9", "call number 10"),
         ("many", priced, "calls cost 0.4"),
-        ("swallows", TOOL, "reports success after 0 effects"),
+        ("swallows", TOOL, "reports success after 0 of 2 effects"),
+        ("swallows", &format!("{TOOL}most_effects = 2"), "after 1 of 2 effects"),
+        (
+            "pretends",
+            &format!("result = \"^got\"\n{}", incident("outage", "")),
+            "only by exiting with an error",
+        ),
+        ("fragile", &incident("stall", ""), "stops in the middle of its answer"),
         (
             "hurries",
             "tolerates = 0\n[providers]\nrate_limit = \"2/min\"",
@@ -122,9 +130,9 @@ fn the_provider_of_a_job_follows_its_team() {
     assert!((182e3..184e3).contains(&runs[0].get("job_ms")), "{}", runs[0].get("job_ms"));
     assert_eq!(runs[0].get("model_calls_count"), 40.0 + runs[0].get("failed_calls_count"));
 
-    let script = "competence = \"70%\"\n[[answer]]\nanswer = \"yes\"\nwrong = [\"no\"]";
+    let script = "competence = \"70%\"\n[[script]]\nanswer = \"yes\"\nwrong = [\"no\"]";
     let desk = desk_of("competence", "good", &format!("result = \"yes\"\n{team}{script}"));
-    desk.says("job.toml seeds=40 --no-figures", 10, "of the jobs failed");
+    desk.says("job.toml seeds=40 --no-figures", 0, "of the jobs failed");
 
     let desk = desk_of("versions", "{{job}}", &format!("{team}[vars]\njob = \"good\""));
     desk.says("compare job.toml vars.job=good,hurries seeds=8 --no-figures", 0, "Cost: 0.5 with");
@@ -142,7 +150,7 @@ fn recorded_answers_reach_a_job_as_they_were_written() {
         "question,agent,answer\nq1,m,\"Yes, b\"\nq10,m,007",
     ] {
         desk.put("answers.csv", table);
-        desk.says("job.toml --set answer=answers.csv seeds=1 --no-figures", 0, "PASS");
+        desk.says("job.toml --set script=answers.csv seeds=1 --no-figures", 0, "PASS");
     }
 }
 
@@ -181,8 +189,8 @@ fn desk_with_sdks(test: &str) -> Desk {
 fn the_sdks_accept_every_reply_of_the_provider() {
     let desk = desk_with_sdks("sdks");
     desk.put("sdks.py", include_str!("../nodes/sdks.py"));
-    let script = "[[answer]]\nwhen = \"hello\"\nanswer = \"Grüße from a simulated model\"\n\
-                  [[answer]]\ncall = \"refund\"\narguments.order = 7\n";
+    let script = "[[script]]\nwhen = \"hello\"\nanswer = \"Grüße from a simulated model\"\n\
+                  [[script]]\ncall = \"refund\"\narguments.order = 7\n";
     let incidents = incident("rate-limit", "") + &incident("overload", "");
     desk.put(
         "sdks.toml",

@@ -46,9 +46,10 @@ const CURVE: &str =
     "raft nodes=3 payload=16kB uplink=10Mbit warm_up=1s until=3s --seeds @seeds.txt --no-figures";
 const REVIEW: &str = "patroni.yml layouts=east:3 failures=node seeds=1 --no-figures";
 
-/// The options with a path that are not in [`WRITERS`]. `man` reads no file, and the others write none.
+/// The options with a path that are not in [`WRITERS`]. `man` reads no file, `job` replaces none, and the others write none.
 fn is_harmless(command: &str, option: &str) -> bool {
-    command == "man" || ["--resume", "--diff", "--program-folder"].contains(&option)
+    ["man", "job"].contains(&command)
+        || ["--resume", "--diff", "--program-folder"].contains(&option)
 }
 
 fn desk(name: &str) -> Desk {

@@ -48,8 +48,14 @@ def repeat(count: int) -> None:
 
 def swallow() -> None:
     retried(ask)
+    for order in (7, 8):
+        with contextlib.suppress(OSError):
+            post("http://pay.internal:8080/refunds", order)
+
+
+def pretend() -> None:
     with contextlib.suppress(OSError):
-        post("http://pay.internal:8080/refunds", {})
+        print("got", ask())
 
 
 def hurry() -> None:
@@ -68,6 +74,7 @@ JOBS: dict[str, Callable[[], object]] = {
     "swallows": swallow,
     "hurries": hurry,
     "stamps": lambda: retried(lambda: (ask(), post("http://pay.internal:8080/refunds", time.time()))),
+    "pretends": pretend,
     "asks": lambda: print("got", [ask(text) for text in sys.argv[2:]]),
     "strays": lambda: retried(lambda: post("https://api.example.com/v1", {})),
     "embeds": lambda: ask(path="/embeddings"),

@@ -41,7 +41,7 @@ pub(super) struct Keys {
     /// What the models answer.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false))]
-    pub(super) answer: Vec<Answer>,
+    pub(super) script: Vec<Answer>,
     /// The endpoints at which the job has effects.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false))]
@@ -125,7 +125,7 @@ impl Default for Keys {
             job: None,
             agent: Vec::new(),
             providers: None,
-            answer: Vec::new(),
+            script: Vec::new(),
             tool: Vec::new(),
             incident: Vec::new(),
             vars: BTreeMap::new(),

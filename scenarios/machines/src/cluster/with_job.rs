@@ -40,7 +40,7 @@ impl Cluster {
         let keys = &self.keys;
         let Some(job) = &keys.job else {
             let written = serde_json::json!(keys);
-            for key in ["agent", "providers", "answer", "tool", "incident"] {
+            for key in ["agent", "providers", "script", "tool", "incident"] {
                 if !written[key].is_null() {
                     self.refuse(key, "this belongs to a job: add a table [job] with its `command`");
                 }
@@ -52,7 +52,7 @@ impl Cluster {
             job,
             agents: &keys.agent,
             providers: keys.providers.as_ref(),
-            answers: &keys.answer,
+            answers: &keys.script,
             tools: &keys.tool,
             incidents: &keys.incident,
         };

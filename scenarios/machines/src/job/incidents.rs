@@ -12,7 +12,7 @@ use super::{Job, Mistakes, PROVIDER, Requests};
 use crate::machine::draw;
 
 /// In the order in which a search tries them.
-const KINDS: [Kind; 11] = [
+const KINDS: [Kind; 12] = [
     Kind::Overload,
     Kind::Outage,
     Kind::Hang,
@@ -20,6 +20,7 @@ const KINDS: [Kind; 11] = [
     Kind::Kill,
     Kind::RateLimit,
     Kind::Cut,
+    Kind::Stall,
     Kind::Truncated,
     Kind::Malformed,
     Kind::Slow,
@@ -27,7 +28,7 @@ const KINDS: [Kind; 11] = [
 ];
 
 /// Their names.
-pub(crate) const NAMES: [&str; 11] = [
+pub(crate) const NAMES: [&str; 12] = [
     "overload",
     "outage",
     "hang",
@@ -35,6 +36,7 @@ pub(crate) const NAMES: [&str; 11] = [
     "kill",
     "rate-limit",
     "cut",
+    "stall",
     "truncated",
     "malformed",
     "slow",
@@ -59,7 +61,9 @@ impl Kind {
 
     fn applies_to(self, host: &str) -> bool {
         match self {
-            Self::Cut | Self::Truncated | Self::Malformed | Self::Lie => host == PROVIDER,
+            Self::Cut | Self::Stall | Self::Truncated | Self::Malformed | Self::Lie => {
+                host == PROVIDER
+            }
             Self::LostReply => host != PROVIDER,
             _ => true,
         }

@@ -102,7 +102,8 @@ pub(crate) struct Tool {
     pub(crate) reply: Option<String>,
     /// Most effects that a job may have here. Without it, only equal requests count as repeated.
     pub(crate) most_effects: Option<u64>,
-    /// Fewest effects that a job which succeeds must have had here; by default 1 if it has asked for any.
+    /// Fewest effects that a job which succeeds must have had here; by default `most_effects`, or else one for
+    /// each different request.
     pub(crate) least_effects: Option<u64>,
     /// Whether a repeated `Idempotency-Key` gets the first reply and has no effect; by default true.
     #[serde(default = "yes")]
@@ -152,6 +153,8 @@ pub(crate) enum Kind {
     RateLimit,
     /// The connection ends in the middle of the answer.
     Cut,
+    /// The answer stops in its middle, and the connection stays open.
+    Stall,
     /// The answer ends early, as at a limit on tokens.
     Truncated,
     /// The answer does not have the form that was asked for.

@@ -12,7 +12,7 @@ use sim_core::providers::Traffic;
 use sim_core::time::Time;
 
 use super::incidents::{Begun, NAMES};
-use super::keys::{Incident, Kind};
+use super::keys::{Incident, Kind, Tool};
 use super::tools::Effects;
 use super::{Job, Requests};
 use crate::invariant::{Invariant, note};
@@ -94,10 +94,12 @@ pub(crate) struct Ledger {
     /// What counts against `tolerates`.
     pub(super) setbacks: u32,
     pub(super) has_met_outage: bool,
+    /// Whether a model has given a wrong answer, as its `competence` allows.
+    pub(super) has_erred: bool,
 
     /// The first message that the script had no answer for.
     pub(super) unscripted: Option<String>,
-    /// The tools at which an effect may have been repeated with a changed request.
+    /// The tools at which a changed request may have been a retry, or a request for another effect.
     pub(super) unsure: BTreeSet<String>,
     /// Why it was allowed to fail, and how it has.
     excused: Option<(&'static str, String)>,
@@ -180,11 +182,14 @@ impl Ledger {
         };
         // The story has the output that follows this line.
         let first = failure.lines().next().unwrap_or_default();
+        // To give up is to exit with an error. Its caller would take anything else for a success.
+        let gives_up = error.is_some();
         let excuses = [
-            (self.has_met_outage, "the job gave up in an outage"),
-            (has_lost_peer, "the job gave up after a fault of the network"),
+            (self.has_erred, "the job failed after a wrong answer of a model"),
+            (gives_up && self.has_met_outage, "the job gave up in an outage"),
+            (gives_up && has_lost_peer, "the job gave up after a fault of the network"),
             (
-                self.setbacks > job.keys.tolerates,
+                gives_up && self.setbacks > job.keys.tolerates,
                 "the job gave up after more failures than it `tolerates`",
             ),
         ];
@@ -193,7 +198,14 @@ impl Ledger {
             return;
         }
         let after = match self.setbacks {
+            _ if self.has_met_outage || self.setbacks > job.keys.tolerates => {
+                ". It may give up here, but only by exiting with an error".to_owned()
+            }
             0 if self.failed_calls > 0 => ", after refusals that it has caused itself".to_owned(),
+            0 if self.unscripted.is_some() && self.strangers.is_empty() => {
+                ", although no request had failed. If it needs other answers, add a [[script]]"
+                    .to_owned()
+            }
             0 => ", although no request had failed".to_owned(),
             count => format!(
                 ", after {count} of the {} failures that it `tolerates`",
@@ -206,13 +218,18 @@ impl Ledger {
     /// A job that reports success has not swallowed the error of a tool.
     fn check_missing_effects(&mut self, job: &Job) {
         for (place, endpoint) in job.endpoints.iter().enumerate() {
-            let (count, is_wanted) =
-                self.effects.get(&place).map_or((0, false), |it| (it.count, it.is_wanted));
-            let (least, url) =
-                (endpoint.keys.least_effects.unwrap_or(is_wanted.into()), &endpoint.keys.url);
-            if count < least {
+            let (count, wanted) =
+                self.effects.get(&place).map_or((0, 0), |it| (it.count, it.wanted.len() as u64));
+            let Tool { url, least_effects, most_effects, .. } = &endpoint.keys;
+            let stated = least_effects.or(*most_effects);
+            let least = stated.unwrap_or(wanted);
+
+            // A refused request and a changed one may be two attempts at one effect.
+            if stated.is_none() && 0 < count && count < least {
+                self.unsure.insert(url.clone());
+            } else if count < least {
                 let words = format!(
-                    "the job reports success after {count} effects at {url}, where `least_effects` is {least}"
+                    "the job reports success after {count} of {least} effects at {url}; `least_effects` allows fewer"
                 );
                 self.judge(EFFECTS, Some(words));
             }
@@ -253,7 +270,7 @@ impl Ledger {
 
         for url in &self.unsure {
             let words = format!(
-                "a changed request to {url} followed a lost reply or a kill, and may have repeated an effect. Set `most_effects` there"
+                "at least one had a changed request to {url} after a failure, so an effect may be repeated or missing. Set `most_effects` there"
             );
             evidence.goal(format!("a count of the effects at {url}"), false, words);
         }
@@ -294,9 +311,9 @@ impl Ledger {
                 "That is allowed, as long as it keeps its deadline and its budget",
             );
         }
-        if let Some(message) = &self.unscripted {
+        if let Some(message) = self.unscripted.as_ref().filter(|_| !job.script.is_empty()) {
             let (what, first) =
-                ("no [[answer]] fitted a request", format!("its last message was {message}"));
+                ("no [[script]] fitted a request", format!("its last message was {message}"));
             evidence.doubt(what, first, "It got the answer of a model without a script");
         }
     }

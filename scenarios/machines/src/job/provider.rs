@@ -12,6 +12,7 @@ use super::incidents::{REFUSAL, RETRY_AFTER};
 use super::keys::{Agent, Incident, Kind};
 use super::question::{Api, BYTES_OF_TOKEN, Question};
 use super::reply::{self, Reply, Said};
+use super::script::Source;
 use super::server::{Act, Arrival, Plan};
 use super::{Job, Mistakes, Written, http, quote};
 use crate::machine::draw;
@@ -170,9 +171,10 @@ fn serve(arrival: &mut Arrival<'_>, question: &Question) -> Result<Plan, String>
 
 fn say(arrival: &mut Arrival<'_>, question: &Question, agent: &Agent) -> Said {
     let random = &mut draw(Digest::of(&(arrival.seed, arrival.number, "answer")));
-    let (mut said, is_unscripted) =
+    let (mut said, source) =
         arrival.job.script.say(question, (agent, arrival.is(Kind::Lie)), random);
-    if is_unscripted && !question.follows_tool {
+    arrival.ledger.has_erred |= source == Source::Mistake;
+    if source == Source::Unscripted && !question.follows_tool {
         arrival.ledger.unscripted.get_or_insert_with(|| quote(&question.last));
     }
 
@@ -190,7 +192,8 @@ fn say(arrival: &mut Arrival<'_>, question: &Question, agent: &Agent) -> Said {
 
 fn answer(arrival: &mut Arrival<'_>, question: &Question, said: &Said, takes: Duration) -> Plan {
     let delay = arrival.incident.map(Incident::delay).unwrap_or_default();
-    let is_cut = arrival.is(Kind::Cut);
+    let is_stalled = arrival.is(Kind::Stall);
+    let is_cut = is_stalled || arrival.is(Kind::Cut);
     arrival.ledger.failed_calls += u64::from(is_cut || arrival.is(Kind::Hang));
     if let Some(plan) = arrival.withheld(takes) {
         return plan;
@@ -223,6 +226,7 @@ fn answer(arrival: &mut Arrival<'_>, question: &Question, said: &Said, takes: Du
 
     let (end, name) = (plan.last().map_or(takes, |(after, _)| *after), arrival.name());
     let words = match &said.call {
+        _ if is_stalled => format!("stops in the middle of its answer to {name}"),
         _ if is_cut => format!("closes the connection in the middle of its answer to {name}"),
         Some(tool) => format!(
             "answers {name}{} with a call of {}: {}",
@@ -233,7 +237,7 @@ fn answer(arrival: &mut Arrival<'_>, question: &Question, said: &Said, takes: Du
         None => format!("answers {name}{}: {}", flaw(arrival, said), quote(&said.text)),
     };
     plan.push((end, Act::Tell(words)));
-    plan.extend(is_cut.then_some((end, Act::Close)));
+    plan.extend(is_cut.then_some((end, if is_stalled { Act::Hang } else { Act::Close })));
     plan
 }
 

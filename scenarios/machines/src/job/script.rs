@@ -19,6 +19,15 @@ pub(super) struct Script {
     rules: Vec<Rule>,
 }
 
+/// Where an answer comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Source {
+    Script,
+    /// The model has erred, as its `competence` allows.
+    Mistake,
+    Unscripted,
+}
+
 struct Rule {
     when: Option<Regex>,
     question: Option<String>,
@@ -30,7 +39,7 @@ impl Script {
     pub(super) fn new(answers: &[Answer], agents: &[Agent], mistakes: &mut Mistakes) -> Self {
         let mut rules = Vec::new();
         for (place, answer) in answers.iter().enumerate() {
-            let mut refuse = |reason: String| mistakes.push((format!("answer[{place}]"), reason));
+            let mut refuse = |reason: String| mistakes.push((format!("script[{place}]"), reason));
             if answer.answer.is_some() == answer.call.is_some() {
                 refuse("write either `answer`, a text, or `call`, the name of a tool".to_owned());
             }
@@ -57,7 +66,7 @@ impl Script {
         if let Some(place) = agents.iter().position(|it| it.competence.is_some())
             && answers.iter().all(|it| it.wrong.is_empty())
         {
-            let reason = "it changes nothing unless some [[answer]] has `wrong` texts";
+            let reason = "it changes nothing unless some [[script]] has `wrong` texts";
             mistakes.push((format!("agent[{place}].competence"), reason.to_owned()));
         }
 
@@ -66,15 +75,18 @@ impl Script {
         Self { rules }
     }
 
-    /// Also returns whether there is a script, and it has no answer for this.
+    pub(super) const fn is_empty(&self) -> bool {
+        self.rules.is_empty()
+    }
+
     pub(super) fn say(
         &self,
         question: &Question,
         (agent, lies): (&Agent, bool),
         random: &mut Draw,
-    ) -> (Said, bool) {
+    ) -> (Said, Source) {
         let Some(rule) = self.rules.iter().find(|rule| rule.fits(question)) else {
-            return (unscripted(question, lies), !self.rules.is_empty());
+            return (unscripted(question, lies), Source::Unscripted);
         };
         let Answer { answer, wrong, call, arguments, .. } = &rule.written;
 
@@ -91,7 +103,9 @@ impl Script {
                 example::of(&tool.expect("the rule fits").1).to_string()
             }
         };
-        (Said { call: call.clone(), text, is_truncated: false }, false)
+        let source =
+            if errs && !lies && !wrong.is_empty() { Source::Mistake } else { Source::Script };
+        (Said { call: call.clone(), text, is_truncated: false }, source)
     }
 }
 

@@ -1,11 +1,12 @@
 //! What a tool does with a request: it has its effect at once, and replies a little later.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
 use sim_core::digest::Digest;
 use sim_core::time::Duration;
 
+use super::http::Request;
 use super::incidents::{REFUSAL, RETRY_AFTER};
 use super::keys::{Incident, Kind, Tool};
 use super::ledger::EFFECTS;
@@ -66,8 +67,8 @@ impl Endpoint {
 pub(super) struct Effects {
     pub(super) count: u64,
     pub(super) repeated: u64,
-    /// Whether the job has sent a request that was meant to have an effect.
-    pub(super) is_wanted: bool,
+    /// The digests of the requests that were meant to have an effect.
+    pub(super) wanted: BTreeSet<u64>,
     /// For the digest of each request that had an effect, its number.
     first: BTreeMap<u64, u32>,
     /// For each idempotency key, the digest of its request, and the reply.
@@ -89,7 +90,13 @@ pub(super) fn plan(mut arrival: Arrival<'_>) -> Result<Plan, String> {
         ));
     };
 
-    arrival.ledger.effects.entry(place).or_default().is_wanted |= !request.only_reads();
+    arrival
+        .ledger
+        .effects
+        .entry(place)
+        .or_default()
+        .wanted
+        .extend((!request.only_reads()).then(|| digest(request)));
 
     let mut words = format!("gets {}: {line}", arrival.name());
     if !request.body.is_empty() {
@@ -115,6 +122,16 @@ pub(super) fn plan(mut arrival: Arrival<'_>) -> Result<Plan, String> {
     Ok(plan)
 }
 
+fn digest(request: &Request) -> u64 {
+    // Neither blanks nor the order of its fields make another request.
+    let json = serde_json::from_slice::<Json>(&request.body).map(|mut json| {
+        json.sort_all_objects();
+        json.to_string()
+    });
+    let contents = json.as_ref().map_or(&request.body[..], String::as_bytes);
+    Digest::of(&(&request.method, &request.target, contents))
+}
+
 /// Returns what has happened in words, and the body of the reply. `None` if the key was used for something else.
 fn act(
     arrival: &mut Arrival<'_>,
@@ -132,14 +149,7 @@ fn act(
         return Some((None, body(effects.count)));
     }
 
-    // Neither blanks nor the order of its fields make another request.
-    let json = serde_json::from_slice::<Json>(&request.body).map(|mut json| {
-        json.sort_all_objects();
-        json.to_string()
-    });
-    let contents = json.as_ref().map_or(&request.body[..], String::as_bytes);
-    let digest = Digest::of(&(&request.method, &request.target, contents));
-
+    let digest = digest(request);
     let key = request.idempotency_key.as_ref().filter(|_| tool.idempotency_keys);
     if let Some((known, reply)) = key.and_then(|key| effects.keys.get(key)) {
         effects.unconfirmed.take_if(|open| open == known && !is_withheld);

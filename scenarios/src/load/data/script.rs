@@ -1,4 +1,4 @@
-//! `answer = "FILE"`: the recorded answers that the models of a job give.
+//! `script = "FILE"`: the recorded answers that the models of a job give.
 
 use csv::StringRecord;
 use serde::Deserialize;
