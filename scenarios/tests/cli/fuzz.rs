@@ -402,3 +402,15 @@ fn the_seeds_of_a_scenario_with_an_expected_property_are_tried_first() {
     let said = desk.says("fuzz k.toml --events 200000", 10, "(seed 777,");
     assert!(!said.err.contains("ignores"), "{said:?}");
 }
+
+#[test]
+fn a_pipeline_ignores_a_timer_that_fired_in_a_pause_after_its_stage_ended() {
+    let desk = Desk::new("fuzz_stale_timer");
+    let pause = "[[fault]]\nkind = \"pause\"\ntarget = \"all\"\nat = \"1ms\"\nfor = \"5m\"";
+    desk.put(
+        "paused.toml",
+        format!("[protocol]\nkind = \"pipeline\"\ndeadline = \"2ms\"\n{pause}"),
+    );
+
+    desk.says("run paused.toml --seed 0", 0, "");
+}

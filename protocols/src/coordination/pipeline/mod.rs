@@ -12,6 +12,7 @@ use std::convert::Infallible;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::audit::RestartCheck;
 use sim_core::call_failures::CallFailures;
 use sim_core::checker::NoInvariants;
 use sim_core::id::{Cluster, NodeId, OpId};
@@ -81,10 +82,10 @@ impl sim_core::message::Record for Record {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 #[non_exhaustive]
 pub enum Timer {
-    /// An attempt or a pause of the agent in a seat ends.
-    Agent(OpId, usize),
+    /// An attempt or a pause ends: the job, the stage and the seat of the agent.
+    Agent(OpId, usize, usize),
     /// The stage of a job has used up its time.
-    Budget(OpId),
+    Budget(OpId, usize),
 }
 
 /// A job that has begun.
@@ -176,12 +177,29 @@ impl Protocol for Pipeline {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
+        // Timers that fire during a pause wait in line, where the end of their stage cannot cancel them.
+        let (Timer::Agent(job, stage, _) | Timer::Budget(job, stage)) = timer;
+        if self.jobs[&job].stage != stage || self.jobs[&job].ending.is_some() {
+            return;
+        }
+
         match timer {
-            Timer::Agent(job, seat) => {
-                self.wake(Task::new(job, self.jobs[&job].stage, seat), ctx);
+            Timer::Agent(_, _, seat) => {
+                self.wake(Task::new(job, stage, seat), ctx);
                 self.review_stage(job, ctx);
             }
-            Timer::Budget(job) => self.end_stage(job, ctx),
+            Timer::Budget(..) => self.end_stage(job, ctx),
+        }
+    }
+
+    fn check_restart(&self, check: &mut RestartCheck<'_, Self>) {
+        let restarted = check.restarted();
+        for (job, progress) in &self.jobs {
+            let after = restarted.jobs.get(job);
+            check.same("start of a job", &Some(progress.began), &after.map(|it| it.began));
+            if progress.ending.is_some() {
+                check.same("end of a job", &progress.ending, &after.and_then(|it| it.ending));
+            }
         }
     }
 
@@ -226,7 +244,7 @@ impl Pipeline {
         let left = ctx.config().deadline.map(|deadline| deadline.saturating_sub(spent));
         match budget.into_iter().chain(left).min() {
             Some(time) if time.is_zero() => return self.end_stage(job, ctx),
-            Some(time) => ctx.set_timer(Timer::Budget(job), time),
+            Some(time) => ctx.set_timer(Timer::Budget(job, number), time),
             None => {}
         }
 
@@ -254,9 +272,9 @@ impl Pipeline {
 
     fn end_stage(&mut self, job: OpId, ctx: &mut Context<'_>) {
         let (number, [answered, _]) = (self.jobs[&job].stage, self.count(job));
-        ctx.cancel_timer(Timer::Budget(job));
+        ctx.cancel_timer(Timer::Budget(job, number));
         for seat in std::mem::take(&mut self.progress(job).workers).into_keys() {
-            ctx.cancel_timer(Timer::Agent(job, seat));
+            ctx.cancel_timer(Timer::Agent(job, number, seat));
         }
         if answered < self.stages[number].needs {
             return self.end_job(job, Some(number), ctx);

@@ -16,7 +16,7 @@ fn started(config: Config) -> TestCluster<Pipeline> {
 #[test]
 fn a_job_ends_with_the_answer_of_its_last_stage() {
     let mut test = started(Config::default());
-    test.fire(0, Timer::Agent(JOB, 0));
+    test.fire(0, Timer::Agent(JOB, 0, 0));
     assert_eq!(test.state(0).jobs[&JOB].ending, Some(Notice::Ended(JOB, None)));
     assert_eq!(test.timers(0), []);
 }
@@ -25,7 +25,7 @@ fn a_job_ends_with_the_answer_of_its_last_stage() {
 fn a_deadline_fails_the_stage_at_work_and_ends_its_calls() {
     let mut test =
         started(Config { deadline: Some(Duration::from_millis(1)), ..Config::default() });
-    test.fire(0, Timer::Budget(JOB));
+    test.fire(0, Timer::Budget(JOB, 0));
     assert_eq!(test.state(0).jobs[&JOB].ending, Some(Notice::Ended(JOB, Some(0))));
     assert_eq!(test.timers(0), []);
 }

@@ -56,7 +56,7 @@ impl Pipeline {
 
         let worker = self.worker(task);
         (worker.call, worker.attempt) = (Some((call, attempts + 1)), Some(attempt));
-        ctx.set_timer(Timer::Agent(task.job, task.seat), attempt.ends.since(now));
+        ctx.set_timer(Timer::Agent(task.job, task.stage, task.seat), attempt.ends.since(now));
     }
 
     /// Goes on after an attempt or a pause.
@@ -73,7 +73,7 @@ impl Pipeline {
             ctx.indicate(Notice::Failed(task, Duration::ZERO));
         } else {
             ctx.indicate(Notice::Failed(task, retry.since(ends)));
-            ctx.set_timer(Timer::Agent(task.job, task.seat), retry.since(ends));
+            ctx.set_timer(Timer::Agent(task.job, task.stage, task.seat), retry.since(ends));
         }
     }
 
