@@ -37,7 +37,10 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
     if !turns.iter().any(|turn| matches!(turn.value, Value::List(_))) {
         return;
     }
-    if case.entry.name != "voting" || case.root.at("protocol.quorum").is_some() {
+    // A saved scenario spells out the default quorum.
+    let has_quorum =
+        case.root.at("protocol.quorum").is_some_and(|it| text_of(it) != Some("majority"));
+    if case.entry.name != "voting" || has_quorum {
         let title = "only a vote with a rule asks groups in turn".to_owned();
         return refuse(case, ASK, title, "run consensus-voting, without a `quorum`");
     }

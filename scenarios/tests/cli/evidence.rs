@@ -305,7 +305,8 @@ fn a_comparison_of_coordinators_can_be_saved_and_has_a_page() {
 
     let page = desk.text(document["page"].as_str().expect("a page"));
     assert!(page.contains("Cheapest design") && page.contains("<svg"), "{page}");
-    assert_eq!(json(&desk, "sweep team.toml --no-figures")["runs"]["made"], 46 * 30);
+    // Six designs under six conditions, and three cascades under four.
+    assert_eq!(json(&desk, "sweep team.toml --no-figures")["runs"]["made"], (6 * 6 + 3 * 4) * 30);
 }
 
 #[test]
