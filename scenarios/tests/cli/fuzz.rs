@@ -390,7 +390,9 @@ fn the_planted_bugs_of_jolteon_and_simplex_are_found() {
 fn the_planted_bugs_of_minimmit_are_found() {
     for bug in ["MM1", "MM2", "MM3"] {
         let desk = Desk::new(&format!("fuzz_{bug}"));
-        desk.says(&format!("fuzz minimmit mutant={bug} --events 4000000"), 10, "Found: c");
+        // An audit sees the small quorum of MM3 before it does harm.
+        let found = if bug == "MM3" { "Found: justified_steps" } else { "Found: c" };
+        desk.says(&format!("fuzz minimmit mutant={bug} --events 4000000"), 10, found);
     }
 }
 

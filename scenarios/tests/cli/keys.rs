@@ -150,8 +150,8 @@ impl Bench {
         {
             let named = self.keys.iter().filter(|other| other.name == *name);
             let other = named.max_by_key(|other| other.section == key.section);
-            // `call_retries` has one schema for all problems, also for those without providers.
-            if other.is_none() && Providers::NAMES.contains(&name.as_str()) {
+            // The keys of calls have one schema for all problems, also for those without providers or recorded answers.
+            if other.is_none() && (Providers::NAMES.contains(&name.as_str()) || name == "answers") {
                 continue;
             }
             let other =
