@@ -41,6 +41,10 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(crate) all_serve: Option<bool>,
+    /// Whether a client turns to a further node only if the last one has not served it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(crate) fails_over: Option<bool>,
     /// The numbers of the nodes that may exit with success.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -95,6 +99,7 @@ impl Default for Config {
             calm_phase: true,
             start_up: None,
             all_serve: None,
+            fails_over: None,
             may_exit: None,
             grace: None,
             deploy_stops: None,

@@ -25,6 +25,7 @@ impl System {
         let seen = &mut *self.seen();
         seen.recovered += run.counts.recovered;
         seen.has_doubted_a_node |= self.doubted_node(&run).is_some();
+        seen.always_left.extend(run.members.always_left().filter(|it| run.sound.contains(*it)));
         seen.servers.extend(&run.members.servers);
         for (node, time) in run.exits {
             let latest = seen.exits.entry(node).or_insert(time);

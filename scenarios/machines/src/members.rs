@@ -6,6 +6,9 @@
 //!
 //! - An operation fails, and the node has sent nothing to any client since the last fault.
 //! - It does not serve, while two other nodes do, or while all nodes are known to be servers.
+//!
+//! If a client goes on to a further node after an answer, that answer was a rejection, or one step of the operation. It
+//! counts as a rejection only where clients are known to fail over.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,6 +29,8 @@ pub(crate) struct Contacts {
     pub(crate) answered: BTreeSet<NodeId>,
     /// Earlier answers may have been rejections.
     pub(crate) last_answer: Option<NodeId>,
+    /// Those after whose last answer it turned to a further node.
+    pub(crate) left: BTreeSet<NodeId>,
 }
 
 /// The operations that have asked a node in vain.
@@ -39,6 +44,8 @@ struct Misses {
 #[derive(Default)]
 struct Member {
     has_answered: bool,
+    /// Whether some operation has succeeded without turning to a further node after its answer.
+    has_completed: bool,
     last_served: Option<Time>,
     misses: Option<Misses>,
 }
@@ -48,6 +55,9 @@ pub(crate) struct Members {
     /// When the calm phase began, in a test that must recover.
     pub(crate) calm_since: Option<Time>,
     pub(crate) must_all_serve: bool,
+    pub(crate) clients_fail_over: bool,
+    /// The nodes that an operation has asked in vain, before a single other node served it.
+    pub(crate) replaced: BTreeSet<NodeId>,
     all: BTreeMap<NodeId, Member>,
     /// The nodes that have served at any time of the run, with the latest last.
     pub(crate) servers: Vec<NodeId>,
@@ -70,6 +80,9 @@ impl Members {
     ) {
         if let Some(node) = contacts.last_answer.filter(|_| error.is_none()) {
             self.note_server(node);
+            if contacts.answered.len() == 1 {
+                self.replaced.extend(contacts.asked.difference(&contacts.answered));
+            }
         }
         if self.calm_since.is_none_or(|since| began < since) {
             return;
@@ -77,9 +90,13 @@ impl Members {
 
         for node in &contacts.asked {
             let member = self.all.entry(*node).or_default();
-            if error.is_none() && contacts.answered.contains(node) {
+            let was_left = contacts.left.contains(node);
+            let has_rejected = was_left && self.clients_fail_over;
+            let is_silent = contacts.dialled.contains(node) && !member.has_answered;
+            if error.is_none() && contacts.answered.contains(node) && !has_rejected {
                 member.last_served = Some(now);
-            } else if error.is_some() || contacts.dialled.contains(node) && !member.has_answered {
+                member.has_completed |= !was_left;
+            } else if error.is_some() || has_rejected || is_silent {
                 let misses =
                     member.misses.get_or_insert(Misses { first: now, last: now, failure: None });
                 misses.last = now;
@@ -96,6 +113,12 @@ impl Members {
             self.servers.retain(|it| *it != node);
             self.servers.push(node);
         }
+    }
+
+    /// The nodes that count as servers, although their clients always went on to a further node.
+    pub(crate) fn always_left(&self) -> impl Iterator<Item = NodeId> {
+        let left = self.all.iter().filter(|(_, it)| it.last_served.is_some() && !it.has_completed);
+        left.map(|(node, _)| *node)
     }
 
     /// The nodes that were asked in vain, and have never served.
@@ -139,6 +162,12 @@ impl Members {
 
 fn describe(label: &str, member: &Member, misses: &Misses) -> String {
     let what = if member.has_answered { "serves" } else { "answers" };
-    let error = misses.failure.as_ref().map(|(_, error)| format!(": {error}")).unwrap_or_default();
+    let error = match &misses.failure {
+        Some((_, error)) => format!(": {error}"),
+        None if member.has_answered => {
+            ": after its answer, each went on to another node".to_owned()
+        }
+        None => String::new(),
+    };
     format!("{label} {what} none of the clients that ask it{error}")
 }

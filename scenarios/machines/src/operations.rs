@@ -95,7 +95,9 @@ impl Operations {
 
     pub(crate) fn note_sent(&mut self, node: NodeId, packet: &Packet) {
         if packet.has_data() || packet.is_dial() {
-            self.contacts.asked.insert(node);
+            if self.contacts.asked.insert(node) {
+                self.contacts.left.clone_from(&self.contacts.answered);
+            }
             self.contacts.dialled.extend(matches!(packet, Packet::Segment(_)).then_some(node));
         }
     }
@@ -103,6 +105,7 @@ impl Operations {
     pub(crate) fn note_received(&mut self, node: NodeId, packet: &Packet) {
         if packet.has_data() {
             self.contacts.answered.insert(node);
+            self.contacts.left.remove(&node);
             self.contacts.last_answer = Some(node);
             System::current().run().members.note_answer(node);
         }
@@ -123,6 +126,7 @@ impl Operations {
         self.calm_since = Some(since);
         system.run().members.calm_since = system.must_recover.then_some(since);
         system.run().members.must_all_serve = ctx.config().all_serve == Some(true);
+        system.run().members.clients_fail_over = ctx.config().fails_over == Some(true);
 
         let why = "a client has had no time for an operation".to_owned();
         Duty::Succeed.owe(ctx.me(), since, why, ctx);

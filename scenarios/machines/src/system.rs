@@ -169,6 +169,8 @@ pub struct Seen {
     pub(crate) recovered: u64,
     /// Whether some node may not have served.
     pub has_doubted_a_node: bool,
+    /// The nodes that may only have rejected clients which then failed over.
+    pub always_left: BTreeSet<NodeId>,
     /// The nodes that have served a client.
     pub servers: BTreeSet<NodeId>,
     /// The latest time at which each node has exited with success.
@@ -209,6 +211,8 @@ pub struct Roles {
     pub have_served_together: bool,
     /// Those that served a client.
     pub servers: Vec<NodeId>,
+    /// Those that an operation asked in vain, before a single other node served it.
+    pub replaced: BTreeSet<NodeId>,
     /// Those that exited with success.
     pub exited: Vec<NodeId>,
 }
@@ -220,6 +224,7 @@ impl System {
         Roles {
             have_served_together: run.members.have_served_together,
             servers: run.members.servers.clone(),
+            replaced: run.members.replaced.clone(),
             exited: run.exits.keys().copied().collect(),
         }
     }

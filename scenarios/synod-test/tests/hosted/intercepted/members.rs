@@ -62,6 +62,46 @@ fn a_node_that_only_rejects_fails_while_others_serve() {
     fails(test, &["n2 serves none of the clients that ask it: rejected"]);
 }
 
+async fn in_order(_: Op) -> TaskResult {
+    if ask(2).await.is_ok() { Ok(()) } else { ask(0).await }
+}
+
+#[test]
+fn a_node_that_only_rejects_fails_also_behind_clients_that_fail_over() {
+    let words = ["n2 serves none of the clients that ask it", "went on to another node"];
+    let after_a_kill = || with_third(async || answer(b'n').await).clients(2, fail_over);
+    fails(after_a_kill(), &words);
+    after_a_kill().set("fails_over=false").run();
+
+    let always = || {
+        let good = unshrunk().nodes(2, async |_| answer(b'y').await);
+        good.nodes(1, async |_| answer(b'n').await).faults("none").recovers().runs(2)
+    };
+    fails(always().clients(2, fail_over).set("requests=20"), &words);
+    fails(always().clients(2, in_order), &words);
+    fails(always().clients(2, in_order).set("all_serve=true"), &words);
+}
+
+#[test]
+fn a_node_that_does_one_step_of_each_operation_serves() {
+    let good = || unshrunk().nodes(3, async |_| answer(b'y').await).recovers().runs(2);
+    let via_n2 = async |op: Op| {
+        ask(2).await?;
+        ask(op.below(2)).await
+    };
+    let majority = async |_| {
+        let mut acknowledged = 0;
+        for node in 0..3 {
+            acknowledged += u32::from(acknowledged < 2 && ask(node).await.is_ok());
+        }
+        if acknowledged == 2 { Ok(()) } else { Err("no majority".into()) }
+    };
+    for test in [good().clients(2, via_n2), good().clients(2, majority)] {
+        let passed = test.faults("none").set("requests=20").try_run().unwrap();
+        assert!(!passed.warnings.concat().contains("serve"), "{:?}", passed.warnings);
+    }
+}
+
 #[test]
 fn a_slow_recovery_passes_also_if_clients_move_on() {
     let slow = async || {
