@@ -293,6 +293,9 @@ impl<P: Protocol> Context<'_, P> {
     }
 
     /// Stops the timer, if it runs.
+    ///
+    /// A timer that fires while its node is paused or busy waits in line with the messages. As in Erlang, it then reaches
+    /// `on_timer` even if an earlier input cancels or restarts it. So check there that it is still wanted.
     #[inline]
     pub fn cancel_timer(&mut self, timer: P::Timer) {
         let timer = self.stores.timers.number(timer);
