@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize};
 
+use crate::interface::workload::ClientsAt;
 use crate::values::bytes;
 use crate::values::extras::ExtraKeys;
 use crate::values::time::Duration;
@@ -126,6 +127,14 @@ impl Benchmark {
     #[inline]
     pub fn client_batch(&self) -> u32 {
         self.client_batch.unwrap_or(1).max(1)
+    }
+
+    /// Clients at their node have no link, even where a fault makes their messages pass the network.
+    pub(crate) fn with_clients_at(self, place: ClientsAt) -> Self {
+        match place {
+            ClientsAt::Network => self,
+            ClientsAt::Node => Self { client_uplink: None, client_downlink: None, ..self },
+        }
     }
 
     /// Whether any bandwidth is limited beside the uplinks of the nodes.
