@@ -19,11 +19,18 @@ use crate::runs::plan::Plan;
 /// The fewest and the most seeds on which equal values are tried.
 const SEEDS: [u64; 2] = [3, 10];
 
+const GROWTH: &str = "protocol.timeout_factor";
+
+/// Paths with their new values.
+type Changes = Vec<(String, Json)>;
+
 /// A lead that was withdrawn.
 pub(crate) struct Withdrawn {
     pub(crate) win: Win,
     /// The equal values, as arguments.
     pub(crate) settings: String,
+    /// Whether both sides got them, and not only the leading one.
+    pub(crate) is_on_both: bool,
 }
 
 /// Withdraws the wins that equal defaults undo. All sides of `compared` are the scenarios of `plan`.
@@ -33,47 +40,89 @@ pub(crate) fn withdraw(compared: &mut Compared<'_>, plan: &Plan, budget: &mut Bu
     cases.dedup();
 
     for [better, worse, place] in cases {
-        let [own, other] =
-            [better, worse].map(|side| &plan.points[plan.ranges[side].start + place]);
-        let changes = changes(own, other);
-        if changes.is_empty() {
-            continue;
-        }
-
-        // No lead is left untried for its cost: the runs that have shown it were more.
-        let seeds = (budget.room(budget.usual) / 2).clamp(SEEDS[0], SEEDS[1]).min(plan.seeds.len());
-        let set = |document: &mut Json| {
-            changes.iter().for_each(|(path, new)| defaults::set(document, path, new));
-        };
-        let Some(changed) = variant(own, u64::MAX, set) else { continue };
-
-        let is_own = |win: &&Win| [win.better, win.worse, win.at] == [better, worse, place];
-        let wins = Vec::from_iter(compared.wins.iter().filter(is_own).copied());
-        let metrics =
-            Vec::from_iter(wins.iter().map(|it| compared.ranking.columns[it.column].column.metric));
-        let [before, after] =
-            [own, &changed].map(|point| medians(point, &metrics, (plan, seeds), budget));
-
-        for (index, win) in wins.into_iter().enumerate() {
-            let cells = &compared.ranking.columns[win.column].cells[place];
-            let (Some(lead), Some(behind), Some(before), Some(after)) =
-                (cells[better].value(), cells[worse].value(), before[index], after[index])
-            else {
-                continue;
-            };
-            // The few seeds show only by how much the figure moves.
-            if score(metrics[index], &[lead + after - before, behind]) <= 0.0 {
-                let argument = |(path, new): &(String, Json)| {
-                    format!("{}={}", defaults::name(path), text(new))
-                };
-                let settings = Vec::from_iter(changes.iter().map(argument)).join(" ");
-                compared
-                    .wins
-                    .retain(|it| (it.column, it.better, it.worse) != (win.column, better, worse));
-                compared.withdrawn.push(Withdrawn { win, settings });
-            }
+        let points = [better, worse].map(|side| &plan.points[plan.ranges[side].start + place]);
+        let equal = [changes(points[0], points[1]), Vec::new()];
+        for changes in [equal, constant_timeouts(points)] {
+            try_changes(compared, [better, worse, place], &changes, plan, budget);
         }
     }
+}
+
+/// Withdraws the wins of one side over another that are gone with these changes to each.
+fn try_changes(
+    compared: &mut Compared<'_>,
+    [better, worse, place]: [usize; 3],
+    changes: &[Changes; 2],
+    plan: &Plan,
+    budget: &mut Budget,
+) {
+    let is_own = |win: &&Win| [win.better, win.worse, win.at] == [better, worse, place];
+    let wins = Vec::from_iter(compared.wins.iter().filter(is_own).copied());
+    if wins.is_empty() || changes[0].is_empty() {
+        return;
+    }
+    let metrics =
+        Vec::from_iter(wins.iter().map(|it| compared.ranking.columns[it.column].column.metric));
+
+    // No lead is left untried for its cost: the runs that have shown it were more.
+    let seeds = (budget.room(budget.usual) / 2).clamp(SEEDS[0], SEEDS[1]).min(plan.seeds.len());
+    let mut shifts = Vec::new();
+    for (side, changes) in [better, worse].into_iter().zip(changes) {
+        let point = &plan.points[plan.ranges[side].start + place];
+        shifts.push(shifts_by(changes, point, &metrics, (plan, seeds), budget));
+    }
+
+    for (index, win) in wins.into_iter().enumerate() {
+        let cells = &compared.ranking.columns[win.column].cells[place];
+        let moved =
+            |side: usize, shifts: &[Option<f64>]| Some(cells[side].value()? + shifts[index]?);
+        let Some(values) = moved(better, &shifts[0]).zip(moved(worse, &shifts[1])) else {
+            continue;
+        };
+        if score(metrics[index], &<[f64; 2]>::from(values)) <= 0.0 {
+            let argument =
+                |(path, new): &(String, Json)| format!("{}={}", defaults::name(path), text(new));
+            let settings = Vec::from_iter(changes[0].iter().map(argument)).join(" ");
+            compared
+                .wins
+                .retain(|it| (it.column, it.better, it.worse) != (win.column, better, worse));
+            compared.withdrawn.push(Withdrawn {
+                win,
+                settings,
+                is_on_both: !changes[1].is_empty(),
+            });
+        }
+    }
+}
+
+/// By how much the changes move each metric. The few seeds can show no more than that.
+fn shifts_by(
+    changes: &Changes,
+    point: &Point,
+    metrics: &[&'static str],
+    runs: (&Plan, u64),
+    budget: &mut Budget,
+) -> Vec<Option<f64>> {
+    if changes.is_empty() {
+        return vec![Some(0.0); metrics.len()];
+    }
+    let set = |document: &mut Json| {
+        changes.iter().for_each(|(path, new)| defaults::set(document, path, new));
+    };
+    let Some(changed) = variant(point, u64::MAX, set) else { return vec![None; metrics.len()] };
+
+    let [before, after] = [point, &changed].map(|point| medians(point, metrics, runs, budget));
+    before.into_iter().zip(after).map(|(before, after)| Some(after? - before?)).collect()
+}
+
+/// Protocols differ in how their timeouts grow, so a comparison gives all the same growth. That choice must not decide it.
+fn constant_timeouts(points: [&Point; 2]) -> [Changes; 2] {
+    let is_open = |point: &&Point| {
+        point.derived.assumed.iter().any(|it| it.path == GROWTH) && fault_free::has_faults(point)
+    };
+    let changes =
+        Vec::from_iter(points.iter().all(is_open).then(|| (GROWTH.to_owned(), json!("none"))));
+    [changes.clone(), changes]
 }
 
 /// The median of each metric on the first seeds.
@@ -97,7 +146,7 @@ fn medians(
 }
 
 /// The settings of its protocol that a point needs to have the defaults of another.
-fn changes(own: &Point, other: &Point) -> Vec<(String, Json)> {
+fn changes(own: &Point, other: &Point) -> Changes {
     // The values of a real system are what is compared.
     if own.entry.name == other.entry.name || own.derived.system.or(other.derived.system).is_some() {
         return Vec::new();

@@ -307,3 +307,16 @@ fn a_backlog_of_epaxos_is_executed_as_soon_as_its_last_outcome_is_known() {
     let latencies = ["decide_p50_ms", "decide_max_ms"].map(|metric| runs[0].get(metric));
     assert_eq!(latencies, [1520.065142, 2574.070761]);
 }
+
+#[test]
+#[ignore = "long: a comparison with extra runs"]
+fn a_lead_that_comes_from_the_growth_of_timeouts_is_not_ranked() {
+    let desk = Desk::new("equal-growth").verbatim();
+    let line = "compare jolteon tendermint nodes=7 latency=10ms crash=[n1,n2] at=2s seeds=0..10 --no-figures";
+    let said = desk.says(line, 0, "is gone with timeout_factor=none on both sides");
+    assert!(!said.out.contains("significantly"), "{}", said.out);
+
+    // What the user has set is the question.
+    desk.says(&format!("{line} timeout_factor=2"), 0, "tendermint is significantly better");
+    desk.says(&format!("{line} timeout_factor=none"), 0, "jolteon is significantly better");
+}

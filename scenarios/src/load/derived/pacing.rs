@@ -67,7 +67,7 @@ impl Derivation<'_> {
 
         if let Some(own) = own.filter(|_| has_faults) {
             for (path, words) in [(VIEWS, of_views(own.leader_views)), (GROWTH, of_growth(own))] {
-                if !self.has(path) {
+                if !self.has(path) && (has_turns || path != VIEWS) {
                     self.assumed.push(Assumed { path: path.to_owned(), words, reason: DEFAULT });
                 }
             }

@@ -203,8 +203,12 @@ fn withdrawn(compared: &Compared<'_>) -> Vec<String> {
         let noun = |it: &Withdrawn| effect::noun(&compared.ranking.columns[it.win.column].column);
         let [better, worse] =
             [all[0].win.better, all[0].win.worse].map(|side| &compared.names[side]);
+        let whose = match all[0].is_on_both {
+            true => " on both sides".to_owned(),
+            false => format!(", which equals the defaults of {worse}"),
+        };
         sentences.push(format!(
-            "Not ranked in {}: the lead of {better} is gone with {}, which equals the defaults of {worse}.",
+            "Not ranked in {}: the lead of {better} is gone with {}{whose}.",
             and(&Vec::from_iter(all.iter().map(noun))),
             all[0].settings
         ));
