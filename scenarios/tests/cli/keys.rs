@@ -119,6 +119,9 @@ impl Bench {
             [("protocol", protocol), ("workload", workload), ("workload", pace)]
         {
             for (name, schema) in schemas {
+                if own["needs_nodes"].as_array().is_some_and(|all| all.contains(&json!(name))) {
+                    continue;
+                }
                 let sample = &own[section][&name];
                 let need = schema["x-needs"].as_str().unwrap_or_default();
                 let conditions = need.split(' ').filter(|it| !["", "and", "or", "no"].contains(it));

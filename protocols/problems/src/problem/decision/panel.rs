@@ -69,7 +69,7 @@ pub(super) struct ExtraLoad {
     /// Option that lets a change pass; by default the one that is called "approve", "accept", "merge" or "on". A change is good
     /// if this option is the correct one, and bad otherwise.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "truth or answers"))]
     passing: Option<String>,
     /// Share of the changes that are bad; by default each option is correct equally often.
     #[serde(skip_serializing_if = "Option::is_none")]
