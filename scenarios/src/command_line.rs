@@ -21,9 +21,9 @@ use crate::base::terminal::Stdout;
 use crate::base::terminal::{Terminal, Volume, wrapped};
 use crate::cli::flags::Flags;
 use crate::cli::{Cli, Color, Command, Format};
-use crate::command::review::Request;
+use crate::commands::review::Request;
 use crate::load::scenario::selection;
-use crate::{cli, command, short_form};
+use crate::{cli, commands as command, short_form};
 
 /// The whole command line, as the `main` of a program with these protocols.
 ///

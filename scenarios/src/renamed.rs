@@ -8,7 +8,7 @@ use sim_core::settings::{ConfigError, Settings};
 
 use crate::base::diagnostic::Diagnostic;
 use crate::base::error::Error;
-use crate::command::gather::{SweepJob, SweepResult as Gathering};
+use crate::commands::gather::{SweepJob, SweepResult as Gathering};
 use crate::findings::evaluate::Evaluation;
 use crate::runs::plan::Plan;
 use crate::runs::sweep::RunResult;
@@ -105,13 +105,13 @@ pub(crate) mod gather {
     /// The old name of [`SweepJob`].
     #[deprecated = "renamed to `SweepJob`"]
     pub type Harvest<'a> = SweepJob<'a>;
-    /// The old name of [`SweepResult`](crate::command::gather::SweepResult).
+    /// The old name of [`SweepResult`](crate::commands::gather::SweepResult).
     #[deprecated = "renamed to `SweepResult`"]
     pub type Gathered = Gathering;
 }
 
 pub(crate) mod failures {
-    use crate::command::failures::{FailureReport, FailureStore};
+    use crate::commands::failures::{FailureReport, FailureStore};
 
     /// The old name of [`FailureStore`].
     #[deprecated = "renamed to `FailureStore`"]
@@ -148,20 +148,20 @@ pub(crate) mod layers {
 pub(crate) mod manifest {
     use super::{Evaluation, Json};
 
-    /// The old name of [`evaluation`](crate::command::manifest::evaluation).
+    /// The old name of [`evaluation`](crate::commands::manifest::evaluation).
     #[deprecated = "renamed to `evaluation`"]
     pub fn judgement(judgement: &Evaluation) -> Json {
-        crate::command::manifest::evaluation(judgement)
+        crate::commands::manifest::evaluation(judgement)
     }
 }
 
 pub(crate) mod summary {
     use super::{Aggregate, Plan};
 
-    /// The old name of [`ineffective_faults`](crate::command::summary::ineffective_faults).
+    /// The old name of [`ineffective_faults`](crate::commands::summary::ineffective_faults).
     #[deprecated = "renamed to `ineffective_faults`"]
     pub fn toothless(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
-        crate::command::summary::ineffective_faults(plan, folds)
+        crate::commands::summary::ineffective_faults(plan, folds)
     }
 }
 

@@ -115,7 +115,7 @@ fn write_out_with(
         match reading.named {
             "trace" => return Ok(Some(with_last_failure(words))),
             "explain" => {
-                let words = [words, &[crate::command::explain::OVERVIEW.into()]].concat();
+                let words = [words, &[crate::commands::explain::OVERVIEW.into()]].concat();
                 return Ok(Some(WrittenOut { words, ..WrittenOut::default() }));
             }
             _ => {}

@@ -191,7 +191,7 @@ fn commands_leave_running_and_judging_to_the_study() {
     ];
     let mut count = 0;
     for (name, source) in sources() {
-        let Some(path) = name.strip_prefix("scenarios/src/command/") else { continue };
+        let Some(path) = name.strip_prefix("scenarios/src/commands/") else { continue };
         let command = path.split(['/', '.']).next().expect("a name");
         if !["test", "compare", "review", "frontier"].contains(&command) {
             continue;

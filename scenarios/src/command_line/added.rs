@@ -11,8 +11,8 @@ use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::cli::added::Added;
 use crate::cli::maelstrom::{Go, Maelstrom};
-use crate::command::maelstrom;
-use crate::command::review::Request;
+use crate::commands::maelstrom;
+use crate::commands::review::Request;
 use crate::short_form::positionals;
 
 /// A command line that names a released command.
@@ -68,12 +68,12 @@ pub(super) fn translate(
             let matches = parse(&words);
             let (_, own) = matches.subcommand().expect("the line names a command");
             let folder = own.get_one::<PathBuf>("folder").cloned().unwrap_or_default();
-            return crate::command::init::init(&folder).map(ControlFlow::Break);
+            return crate::commands::init::init(&folder).map(ControlFlow::Break);
         }
         Some(Added::Job) => {
             let matches = parse(&words);
             let (_, own) = matches.subcommand().expect("the line names a command");
-            let test = crate::command::job::words(own, terminal)?;
+            let test = crate::commands::job::words(own, terminal)?;
             words.splice(
                 1..,
                 test.into_iter().chain(globals(&matches).into_iter().map(OsString::from)),

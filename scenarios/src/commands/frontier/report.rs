@@ -10,7 +10,7 @@ use serde_json::{Value as Json, json};
 use super::search::Judged;
 use crate::base::error::Error;
 use crate::cli::FrontierArgs;
-use crate::command::quoted;
+use crate::commands::quoted;
 use crate::findings::status::Status;
 use crate::output::outcome::Mark;
 

@@ -13,7 +13,7 @@ use crate::base::registry;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::cli::CompareArgs;
-use crate::command::{curve, honoured};
+use crate::commands::{curve, honoured};
 use crate::findings::caveat::{self, Caveat};
 use crate::findings::columns;
 use crate::findings::comparison::{About, Run, Runs, Side};

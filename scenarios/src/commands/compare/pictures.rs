@@ -48,7 +48,7 @@ pub(super) fn write(
         Some(plan) if plan.scenarios.len() == compared.sides.len() => results::id(plan),
         _ => format!("{:08x}", Digest::of(command) >> 32),
     };
-    let jobs = crate::command::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
+    let jobs = crate::commands::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
     let chart = args.keep.chart.as_ref().map(|file| {
         let name = file.file_stem().unwrap_or_default().to_string_lossy();
 
@@ -64,7 +64,7 @@ pub(super) fn write(
                 });
             };
             let folder = folder(args, &id)?;
-            return crate::command::report::write_file(file, (plan, folder.dir()), jobs, terminal);
+            return crate::commands::report::write_file(file, (plan, folder.dir()), jobs, terminal);
         }
         let named = figure::named(file)
             .filter(|_| named.is_empty())

@@ -11,7 +11,7 @@ use super::usage;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::cli::SweepArgs;
-use crate::command::honoured;
+use crate::commands::honoured;
 use crate::load::defaults::schemas;
 use crate::load::layers::key_of;
 use crate::load::open::{Shard, outlasting};
@@ -354,7 +354,7 @@ impl<'a> System<'a> {
         let mut scenario = load(self.references, &design.overrides)?;
         assert_eq!(scenario.points.len(), design.cases.len(), "each case is one point");
         if let Some(terminal) = terminal {
-            crate::command::announce(&scenario, terminal);
+            crate::commands::announce(&scenario, terminal);
             honoured::REVIEW.note_others(&healthy, terminal);
         }
         scenario.name = layout.name;

@@ -7,8 +7,8 @@ use sim_core::simulation::{Entry, Simulation};
 use crate::base::registry;
 use crate::base::sources::Sources;
 use crate::base::terminal::wrapped;
-use crate::command::assumptions::{live, safe};
-use crate::command::screen::WIDTH;
+use crate::commands::assumptions::{live, safe};
+use crate::commands::screen::WIDTH;
 
 use super::keys::{self, Key};
 use super::table;

@@ -11,7 +11,7 @@ use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
 use crate::cli::CompareArgs;
-use crate::command::compare::pictures;
+use crate::commands::compare::pictures;
 use crate::output::brief::{Brief, Story};
 use crate::output::figure;
 use crate::output::page::REPORT;

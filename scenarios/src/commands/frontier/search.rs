@@ -10,7 +10,7 @@ use crate::base::error::Error;
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
 use crate::cli::FrontierArgs;
-use crate::command::honoured::{self, Topic};
+use crate::commands::honoured::{self, Topic};
 use crate::findings::status::Status;
 use crate::load::point::{plain, text};
 use crate::load::scenario::{self, Overrides, Scenario};
@@ -90,7 +90,7 @@ impl<'a> Search<'a> {
 
         let base = load(args, &laid, &[])?;
         let point = &base.points[0];
-        crate::command::note_earlier_rules(std::slice::from_ref(point), terminal);
+        crate::commands::note_earlier_rules(std::slice::from_ref(point), terminal);
         let (nodes, contract) = (point.simulation.setup().nodes, point.simulation.contract());
         let mut axes = Vec::new();
         let mut sources = Sources::default();
@@ -133,7 +133,7 @@ impl<'a> Search<'a> {
             message: format!("there are {count} axes; a frontier has two"),
             next: "--over protocol.nodes=4..10:1 --over liars=0..3:1".into(),
         })?;
-        crate::command::machines::refuse(
+        crate::commands::machines::refuse(
             "frontier",
             std::slice::from_ref(point),
             &args.scenario.scenario,

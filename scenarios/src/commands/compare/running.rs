@@ -136,7 +136,7 @@ impl Ran {
         terminal: &Terminal,
     ) -> Result<(), Error> {
         let (plan, jobs) =
-            (&study.plan, crate::command::threads::jobs(args.threads.jobs, terminal));
+            (&study.plan, crate::commands::threads::jobs(args.threads.jobs, terminal));
         terminal.detail(&format!("{} runs", plan.runs()));
         for place in places {
             self.sides[*place].metrics = metrics(plan).map(str::to_owned).collect();

@@ -72,7 +72,7 @@ pub(super) fn compare(
     let written = Written::read(&format!("{}{}", mechanism::PREFIX, JOBS[job as usize].1), &laid)?;
     refuse_other_requests(job, args, &written)?;
     let lineup = Lineup::read(job, &laid, &written)?;
-    let jobs = crate::command::threads::jobs(args.threads.jobs, terminal);
+    let jobs = crate::commands::threads::jobs(args.threads.jobs, terminal);
     let frontier = search::frontier(&lineup);
     let coordinators = coordinators::all(&lineup, frontier.as_ref());
     let mut cases = Vec::new();
@@ -97,7 +97,7 @@ pub(super) fn compare(
         let mut whole = study((&lineup, &coordinators, &cases), args, &written)?.plan;
         whole.scenarios[0].name.clone_from(&args.sides[0]);
         let text = resolved::file(&whole.scenarios[0], &whole.points, &whole.seeds);
-        crate::command::save::write_new(file, &text, terminal)?;
+        crate::commands::save::write_new(file, &text, terminal)?;
     }
 
     let mut studies = Vec::new();
