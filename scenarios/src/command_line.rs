@@ -1,10 +1,12 @@
 //! The command line as a function, for programs with protocols of their own.
 
-mod added;
+mod places;
+mod spelling;
+mod suggestion;
 
+use std::cell::Cell;
 use std::env;
 use std::ffi::OsString;
-use std::ops::ControlFlow;
 use std::panic;
 use std::path::Path;
 use std::process::ExitCode;
@@ -13,17 +15,34 @@ use clap::FromArgMatches as _;
 use records::guard;
 use sim_core::simulation::Entry;
 
-use self::added::Translated;
+use crate::arguments::Color;
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::overwrite::CommandScope;
 use crate::base::registry;
-use crate::base::terminal::Stdout;
-use crate::base::terminal::{Terminal, Volume, wrapped};
-use crate::cli::flags::Flags;
-use crate::cli::{Cli, Color, Command, Format};
-use crate::commands::review::Request;
-use crate::load::scenario::selection;
-use crate::{cli, commands as command, short_form};
+use crate::base::terminal::{Terminal, Volume};
+use crate::commands::question::Question;
+use crate::commands::{self, Command, Invocation};
+use crate::load::catalog;
+
+/// What the program says if nothing was asked.
+pub const FIRST_SCREEN: &str = "\
+Synod is a deterministic simulator for the protocols by which servers and agents
+agree. It injects faults, checks safety and liveness, and measures the cost.
+
+  Compare protocols          synod curve raft pbft hotstuff
+  Prepare a design review    synod review etcd
+  Try a team of agents       synod compare decision agents=5 competence=80%
+  Test your agents' code     synod job -- python3 agents.py
+  Test your own servers      synod init, then synod test cluster.toml
+
+  Run a protocol or a file   synod raft crash=leader
+  Search for a violation     synod fuzz mine.toml
+  Show the last failure      synod trace
+  Look something up          synod list, or synod explain NAME
+
+All commands: synod help --all
+Begin with:   synod raft crash=leader";
 
 /// The whole command line, as the `main` of a program with these protocols.
 ///
@@ -34,221 +53,166 @@ use crate::{cli, commands as command, short_form};
 /// }
 /// ```
 pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
-    let _scope = CommandScope::begin();
-    let typed = env::args_os().next().unwrap_or_default();
-    let program = Path::new(&typed).file_stem().map(|stem| stem.to_string_lossy().into_owned());
-    if let Err(reason) = registry::install(program.as_deref().unwrap_or("synod"), protocols) {
-        tell(&Error::Internal(reason), &Terminal::new(Volume::Normal));
-        return ExitCode::from(70);
+    let mut words: Vec<OsString> = env::args_os().collect();
+    let program = words.first().and_then(|typed| Path::new(typed).file_stem());
+    let program = program.map_or("synod".into(), |stem| stem.to_string_lossy());
+    if let Err(reason) = registry::install(&program, protocols) {
+        return tell(&Error::Internal(reason), &Terminal::new(Volume::Normal)).into();
     }
-    let words: Vec<OsString> = env::args_os().collect();
-    let asks_help =
-        matches!(&words[..], [_, only] if ["help", "-h", "--help"].iter().any(|it| only == it));
-    if words.len() == 1 || asks_help {
-        let shown = Terminal::new(Volume::Normal).exact(&registry::typed(cli::FIRST_SCREEN));
-        return ExitCode::from(
-            shown.map_or_else(|error| error.code(), |()| if asks_help { 0 } else { 2 }),
-        );
+
+    match Vec::from_iter(words.iter().skip(1).map(|word| word.to_str()))[..] {
+        [] => return first_screen(2),
+        [Some("help" | "-h" | "--help")] => return first_screen(0),
+        [Some("help"), Some("--all")] => words = vec![words[0].clone(), "--help".into()],
+        _ => {}
     }
-    let is_full_help =
-        words[1..].iter().map(|word| word.to_str()).eq([Some("help"), Some("--all")]);
-    let words = if is_full_help { vec![words[0].clone(), "--help".into()] } else { words };
-    let quiet = words_have(&words, ["-q", "--quiet"]);
-    let terminal = Terminal::new(if quiet { Volume::Quiet } else { Volume::Normal });
-    let command = cli::command();
-    let Translated { words, is_foreign, review } =
-        match added::translate(words, &command, &terminal) {
-            Ok(ControlFlow::Continue(translated)) => translated,
-            Ok(ControlFlow::Break(code)) => return ExitCode::from(code),
-            Err(error) => {
-                tell(&error, &terminal);
-                return ExitCode::from(error.code());
-            }
-        };
-    let (mut words, lists_agents) = without_topic_of_agents(words, &command);
-    for note in short_form::name_presets(&mut words, &command) {
-        wrapped(&note, "  ", 80).iter().for_each(|line| terminal.note(line));
-    }
-    let typed = short_form::repaired(words, &command);
-    // A repair of the words of a review would suggest a sweep.
-    let repairable = if review.is_some() { &[] } else { &typed[..] };
-    let (words, plain) = match short_form::write_out(&typed, &command) {
-        Ok(Some(written)) => {
-            if !is_foreign {
-                crate::base::typed::remember(written.typed);
-            }
-            // An answer begins with what ran, so only other commands say how the words were read.
-            let has_setup =
-                ["sweep", "run", "compare"].iter().any(|it| written.words.contains(&it.into()));
-            let is_verbose = words_have(&written.words, ["-v", "--verbose"]);
-            let is_wanted = is_verbose || !has_setup;
-            let asked = written.asked.iter().filter(|_| is_wanted && !is_foreign);
-            let asked = asked.flat_map(|it| wrapped(&format!("asked    {it}"), "         ", 80));
-            let meanings = written.meanings.iter().filter(|_| is_wanted);
-            let notes = meanings.chain(written.notes.iter().filter(|_| !is_foreign));
-            notes
-                .flat_map(|it| wrapped(it, "  ", 80))
-                .chain(asked)
-                .for_each(|it| terminal.note(&it));
-            (written.words, written.plain)
-        }
-        Ok(None) => (typed.clone(), None),
-        Err(error) => {
-            tell_with_repair(&error, repairable, &terminal);
-            if let Ok(matches) = command.try_get_matches_from(short_form::with_command(&typed))
-                && let Ok(Cli { command: Command::Test(args), .. }) =
-                    Cli::from_arg_matches(&matches)
-            {
-                command::test::report_error(
-                    &args,
-                    &[("command line".to_owned(), &error)],
-                    &terminal,
-                );
-            }
-            return ExitCode::from(error.code());
-        }
+
+    let code = answer(words);
+    commands::threads::end_as_interrupted();
+    code.into()
+}
+
+fn first_screen(code: u8) -> ExitCode {
+    let shown = Terminal::new(Volume::Normal).exact(&registry::typed(FIRST_SCREEN));
+    shown.map_or_else(|error| error.code(), |()| code).into()
+}
+
+/// Reads a command line, does what it asks, and returns the exit code.
+fn answer(words: Vec<OsString>) -> u8 {
+    let (_scope, definition) = (CommandScope::begin(), commands::definition());
+    _ = catalog::EXPANSION.set(expansion);
+    let words = match reopened(words, &definition) {
+        Ok(words) => words,
+        Err(error) => return tell(&error, &Terminal::new(Volume::Normal)),
     };
-    let matches = command.get_matches_from(words);
-    let mut cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
-    let flags = Flags { lists_agents, ..Flags::of(&matches).unwrap_or_else(|error| error.exit()) };
-    if let Some(overrides) = cli.command.overrides_mut().filter(|_| !flags.only.is_empty()) {
-        overrides.set.push(selection::setting(&flags.only));
+
+    let mut line = Line::parse(words, &definition).unwrap_or_else(|error| error.exit());
+    let mut terminal = prepare(&line.invocation);
+    let read = line.read_words(&mut terminal);
+    if let (Err(error), Command::Test(args)) = (&read, &line.invocation.command) {
+        commands::test::report_error(args, &[("command line".to_owned(), error)], &terminal);
     }
-    let code = run_with(cli, (&flags, review.as_ref()), plain, repairable);
-    command::threads::end_as_interrupted();
-    ExitCode::from(code)
+
+    let result = read.and_then(|_| line.invocation.run(&mut terminal));
+    result.unwrap_or_else(|error| line.tell_with_repair(&error, &definition, &terminal))
 }
 
-/// Takes the topic out of `list agents`, and returns whether it was there.
-fn without_topic_of_agents(
-    mut words: Vec<OsString>,
-    command: &clap::Command,
-) -> (Vec<OsString>, bool) {
-    match short_form::positionals(&words, 1, command)[..] {
-        [list, topic] if words[list] == "list" && words[topic] == command::list::agents::TOPIC => {
-            words.remove(topic);
-            (words, true)
-        }
-        _ => (words, false),
-    }
-}
-
-/// Does what the command line asks and returns the exit code.
-pub fn run(cli: Cli) -> u8 {
-    let _scope = CommandScope::begin();
-    run_with(cli, (&Flags::default(), None), None, &[])
-}
-
-fn run_with(
-    cli: Cli,
-    (flags, review): (&Flags, Option<&Request>),
-    plain: Option<String>,
-    typed: &[OsString],
-) -> u8 {
-    let volume = match (cli.quiet, cli.verbose) {
-        (true, _) => Volume::Quiet,
-        (_, true) => Volume::Verbose,
-        _ => Volume::Normal,
-    };
-    match cli.color {
+/// Sets up this process for a command, and returns its terminal.
+pub(crate) fn prepare(invocation: &Invocation) -> Terminal {
+    match invocation.color {
         Color::Auto => anstream::ColorChoice::Auto,
         Color::Always => anstream::ColorChoice::Always,
         Color::Never => anstream::ColorChoice::Never,
     }
     .write_global();
     quiet_panics();
-    let has_result = matches!(
-        cli.command,
-        Command::Sweep(_) | Command::Merge(_) | Command::Test(_) | Command::Compare(_)
-    );
-    let stdout = match cli.format {
-        Format::Json => Stdout::Json,
-        Format::Markdown if has_result => Stdout::Markdown,
-        Format::Human | Format::Markdown => Stdout::Text,
-    };
-    let mut terminal = Terminal::new(volume).with(stdout, plain).with_extra_runs(flags.extra_runs);
-    if cli.format == Format::Markdown && !has_result && !matches!(cli.command, Command::List(_)) {
-        let message =
-            "--format markdown works only with sweep, merge, test, compare and list".to_owned();
-        let error =
-            Error::Usage { message, next: "synod raft crash=leader --format markdown".to_owned() };
-        tell(&error, &terminal);
-        return error.code();
+    invocation.terminal()
+}
+
+fn silent() -> Terminal {
+    Terminal::new(Volume::Quiet)
+}
+
+/// A command line that clap has read.
+struct Line {
+    invocation: Invocation,
+    /// In their usual spelling.
+    words: Vec<OsString>,
+    /// Whether they name no command.
+    is_implied: bool,
+}
+
+impl Line {
+    fn parse(words: Vec<OsString>, definition: &clap::Command) -> Result<Self, clap::Error> {
+        let words = spelling::repaired(words, definition);
+        let implied = places::chosen_command(&words, definition)
+            .filter(|(command, from)| *from == 1 || words[from - 1] != command.get_name());
+
+        let mut whole = words.clone();
+        implied
+            .into_iter()
+            .for_each(|(command, from)| whole.insert(from, command.get_name().into()));
+        let invocation =
+            Invocation::from_arg_matches(&definition.clone().try_get_matches_from(whole)?)?;
+        Ok(Self { invocation, is_implied: implied.is_some(), words })
     }
-    if let Some(Err(error)) = flags.program_folder.as_deref().map(crate::load::moved::name_folder) {
-        tell(&error, &terminal);
-        return error.code();
+
+    /// Returns the references and edits of its command.
+    fn read_words(&mut self, terminal: &mut Terminal) -> Result<(Vec<String>, Edits), Error> {
+        let literal = self.words.iter().skip_while(|word| *word != "--").skip(1).count();
+        let words = self.invocation.command.words()?;
+        words.map_or(Ok(Default::default()), |words| words.read(self.is_implied, literal, terminal))
     }
-    let result = match cli.command {
-        Command::Run(args) => command::run::run(&args, cli.format, &mut terminal),
-        Command::Sweep(args) => match review {
-            Some(request) => command::review::review(request, &args, cli.format, &mut terminal),
-            None => command::sweep::sweep(&args, cli.format, &mut terminal),
-        },
-        Command::Merge(args) if !flags.only.is_empty() => {
-            Err(command::merge::cannot_select(&args, &flags.only))
+
+    /// Reports an error. If a repair of the words loads, that is the next command.
+    fn tell_with_repair(
+        &self,
+        error: &Error,
+        definition: &clap::Command,
+        terminal: &Terminal,
+    ) -> u8 {
+        // The words of a review load only with a layout.
+        let is_review = matches!(self.invocation.command, Command::Review(_));
+        let suggestion = (!is_review).then(|| suggestion::suggest(&self.words, error, definition));
+        let Some(suggestion) = suggestion.flatten() else { return tell(error, terminal) };
+        match (error, &suggestion.key) {
+            (Error::Invalid(diagnostics), _) => terminal.warn(diagnostics),
+            (_, Some(key)) => terminal.warn(&format!("error: {error}; did you mean `{key}`?")),
+            (_, None) => terminal.warn(&format!("error: {error}")),
         }
-        Command::Merge(args) => command::merge::merge(&args, cli.format, &mut terminal),
-        Command::Test(args) if flags.dry_run => {
-            command::test::estimate(&args, cli.format, &mut terminal)
-        }
-        Command::Test(args) => command::test::test(&args, cli.format, &mut terminal),
-        Command::Compare(args) => {
-            command::compare::compare_with(&args, &flags.compare, cli.format, &mut terminal)
-        }
-        Command::Shrink(args) => command::shrink::shrink(&args, cli.format, &mut terminal),
-        Command::Trace(args) => {
-            command::trace::trace_with(&args, &flags.trace, &flags.nodes, cli.format, &mut terminal)
-        }
-        Command::Replay(args) => {
-            command::replay::replay_with(&args, flags, cli.format, &mut terminal)
-        }
-        Command::Explore(args) => command::explore::explore(&args, cli.format, &mut terminal),
-        Command::Fuzz(args) => {
-            command::fuzz::fuzz_with(&args, &flags.fuzz, cli.format, &mut terminal)
-        }
-        Command::Check(args) => match &flags.check {
-            Some(flags) => command::check::check_as(&args, flags.object, cli.format, &mut terminal),
-            None => command::check::check(&args, cli.format, &mut terminal),
-        },
-        #[cfg(feature = "charts")]
-        Command::Frontier(args) => {
-            command::frontier::frontier_with(&args, flags.dry_run, cli.format, &mut terminal)
-        }
-        Command::Fmt(args) => command::fmt::fmt_as(&args, cli.format, &mut terminal),
-        Command::List(_) if flags.lists_agents => {
-            command::list::agents::list(cli.format, &mut terminal)
-        }
-        Command::List(args) => command::list::list(&args, cli.format, &mut terminal),
-        Command::Explain(args) => command::explain::explain(&args, cli.format, &mut terminal),
-        #[cfg(feature = "charts")]
-        Command::Report(args) => {
-            command::report::report_with(&args, &flags.only, cli.format, &mut terminal)
-        }
-        Command::Schema => command::schema::schema(&mut terminal),
-        Command::Completions(args) => command::completions::completions(&args, &mut terminal),
-        Command::Man(args) => command::man::man(&args, &mut terminal),
-    };
-    result.unwrap_or_else(|error| {
-        tell_with_repair(&error, typed, &terminal);
+        terminal.next(&suggestion.command());
         error.code()
-    })
-}
-
-/// Reports an error. If a repair of the typed words loads, that is the next command.
-fn tell_with_repair(error: &Error, typed: &[OsString], terminal: &Terminal) {
-    let Some(suggestion) = short_form::suggest(typed, error, &cli::command()) else {
-        return tell(error, terminal);
-    };
-    match (error, &suggestion.key) {
-        (Error::Invalid(diagnostics), _) => terminal.warn(diagnostics),
-        (_, Some(key)) => terminal.warn(&format!("error: {error}; did you mean `{key}`?")),
-        (_, None) => terminal.warn(&format!("error: {error}")),
     }
-    terminal.next(&suggestion.command());
 }
 
-fn tell(error: &Error, terminal: &Terminal) {
+/// If a line names a saved question, and no other command than its own, the words of that question stand in its place.
+fn reopened(mut words: Vec<OsString>, definition: &clap::Command) -> Result<Vec<OsString>, Error> {
+    let Some((command, from)) = places::chosen_command(&words, definition) else {
+        return Ok(words);
+    };
+    let Some(&place) = places::positionals(&words, from, command).first() else { return Ok(words) };
+    let file = words[place].clone();
+    let Some(question) = Question::read(file.as_ref())? else { return Ok(words) };
+
+    let is_named = from > 1 && words[from - 1] == command.get_name();
+    if command.get_name() == if is_named { &question.kind } else { places::EVERYDAY } {
+        let own = question.words(file.as_ref()).into_iter().skip(is_named.into());
+        words.splice(place..=place, own.map(OsString::from));
+    }
+    Ok(words)
+}
+
+/// The scenario that the saved question in a file stands for.
+fn expansion(file: &Path) -> Result<String, Error> {
+    thread_local!(static IS_BUSY: Cell<bool> = const { Cell::new(false) });
+    let invalid = |reason: &str| Error::Invalid(format!("error: {}: {reason}", file.display()));
+    if IS_BUSY.replace(true) {
+        return Err(invalid("a question cannot be an input of a question"));
+    }
+
+    let expand = || {
+        let question =
+            Question::read(file)?.ok_or_else(|| invalid("the name of a question ends in .toml"))?;
+        let words =
+            ["synod".to_owned()].into_iter().chain(question.words(file)).map(OsString::from);
+        let mut line = Line::parse(words.collect(), &commands::definition())
+            .map_err(|it| invalid(&it.to_string()))?;
+        line.read_words(&mut silent())?;
+        match &line.invocation.command {
+            Command::Review(args) => commands::review::scenario(args, file),
+            Command::Compare(args) if let Some(text) = commands::compare::job::scenario(args)? => {
+                Ok(text)
+            }
+            _ => Err(invalid("a saved comparison is one of `decision` or `shared-state`")),
+        }
+    };
+    let text = expand();
+    IS_BUSY.set(false);
+    text
+}
+
+/// Reports an error, and returns its exit code.
+pub(crate) fn tell(error: &Error, terminal: &Terminal) -> u8 {
     match error {
         Error::Invalid(diagnostics) => terminal.warn(diagnostics),
         error => terminal.warn(&format!("error: {error}")),
@@ -256,6 +220,7 @@ fn tell(error: &Error, terminal: &Terminal) {
     if let Some(next) = error.next() {
         terminal.next(&next);
     }
+    error.code()
 }
 
 /// A panic inside a run is a verdict and is told with its seed; any other is told at once.
@@ -266,8 +231,4 @@ fn quiet_panics() {
             usual(info);
         }
     }));
-}
-
-fn words_have(words: &[OsString], flag: [&str; 2]) -> bool {
-    words.iter().any(|word| flag.iter().any(|name| word == name))
 }

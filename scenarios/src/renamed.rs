@@ -148,20 +148,20 @@ pub(crate) mod layers {
 pub(crate) mod manifest {
     use super::{Evaluation, Json};
 
-    /// The old name of [`evaluation`](crate::commands::manifest::evaluation).
+    /// The old name of [`evaluation`](crate::output::manifest::evaluation).
     #[deprecated = "renamed to `evaluation`"]
     pub fn judgement(judgement: &Evaluation) -> Json {
-        crate::commands::manifest::evaluation(judgement)
+        crate::output::manifest::evaluation(judgement)
     }
 }
 
 pub(crate) mod summary {
     use super::{Aggregate, Plan};
 
-    /// The old name of [`ineffective_faults`](crate::commands::summary::ineffective_faults).
+    /// The old name of [`ineffective_faults`](crate::output::summary::ineffective_faults).
     #[deprecated = "renamed to `ineffective_faults`"]
     pub fn toothless(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
-        crate::commands::summary::ineffective_faults(plan, folds)
+        crate::output::summary::ineffective_faults(plan, folds)
     }
 }
 

@@ -11,7 +11,6 @@ use sim_core::settings::{Origin, Settings, SettingsError, SettingsErrorKind, Val
 use crate::base::registry;
 use crate::base::setting_names::as_written;
 use crate::base::sources::Sources;
-use crate::base::typed;
 
 const WRONG_VALUE: &str = "wrong value for";
 
@@ -134,13 +133,8 @@ impl Diagnostic {
 
     fn draw(&self, sources: &Sources, renderer: &Renderer) -> String {
         let mut title = self.title.clone();
-        let place = sources.find(self.origin).map(|(source, span)| {
-            let quote = match source.name.as_str() {
-                "--set" | "--over" => typed::quote(&source.text, span.clone()),
-                name if name.starts_with("protocol:") => typed::whole(),
-                _ => None,
-            };
-            match quote {
+        let place =
+            sources.find(self.origin).map(|(source, span)| match sources.quote(self.origin) {
                 Some(quote) => {
                     if let Some(key) = quote.key.filter(|_| title.starts_with(WRONG_VALUE)) {
                         title = format!("{WRONG_VALUE} `{key}`");
@@ -151,8 +145,7 @@ impl Diagnostic {
                     let (line, within) = line_around(&source.text, span);
                     (source.name.as_str(), line, within)
                 }
-            }
-        });
+            });
         let title = as_written(&title, place.as_ref().map_or("", |(_, line, _)| line));
         let mut group = Level::ERROR
             .primary_title(title.as_str())

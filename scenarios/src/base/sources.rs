@@ -8,6 +8,8 @@ use std::ops::Range;
 
 use sim_core::settings::{Origin, Settings, Value};
 
+use crate::base::edit::{Edit, Quote};
+
 /// A text that settings came from.
 #[derive(Clone, Debug)]
 pub struct Source {
@@ -30,6 +32,10 @@ pub struct Place {
 pub struct Sources {
     texts: Vec<Source>,
     places: Vec<Place>,
+    /// The texts that are edits, by their numbers.
+    edits: Vec<(usize, Edit)>,
+    /// The plain words of the command.
+    pub(crate) line: Option<String>,
     /// What data files had that was not used.
     pub(crate) notes: Vec<String>,
     /// The path and the place of each value that a server's files leave open, and why.
@@ -45,6 +51,24 @@ impl Sources {
     pub fn add(&mut self, name: impl Into<String>, text: impl Into<String>) -> usize {
         self.texts.push(Source { name: name.into(), text: text.into() });
         self.texts.len() - 1
+    }
+
+    /// The same for the text of an edit, under the name of its flag.
+    pub(crate) fn add_edit(&mut self, flag: &str, edit: &Edit) -> usize {
+        self.edits.push((self.texts.len(), edit.clone()));
+        self.add(flag, edit.to_string())
+    }
+
+    /// The plain words behind a place, if there are any. The name of a protocol stands for a scenario, too.
+    pub(crate) fn quote(&self, origin: Origin) -> Option<Quote<'_>> {
+        let place = self.places.get((origin.0 as usize).checked_sub(1)?)?;
+        let line = self.line.as_deref()?;
+        match self.edits.iter().find(|(source, _)| *source == place.source) {
+            Some((_, edit)) => edit.quote(line, place.span.clone()),
+            None => {
+                self.texts[place.source].name.starts_with("protocol:").then(|| Quote::whole(line))
+            }
+        }
     }
 
     /// The text to which [`Sources::add`] gave this number.

@@ -71,14 +71,17 @@ impl Terminal {
         }
     }
 
-    /// The same with stdout reserved for this, for a command line that had these plain words.
-    pub(crate) fn with(self, stdout: Stdout, words: Option<String>) -> Self {
-        Self { stdout, words, ..self }
+    /// The same with stdout reserved for this.
+    pub(crate) fn with(self, stdout: Stdout) -> Self {
+        Self { stdout, ..self }
     }
 
-    /// The same with the extra runs that a flag asks for.
-    pub(crate) fn with_extra_runs(self, extra_runs: Option<ExtraRuns>) -> Self {
-        Self { extra_runs, ..self }
+    pub(crate) fn set_plain_words(&mut self, words: Option<String>) {
+        self.words = words;
+    }
+
+    pub(crate) fn set_extra_runs(&mut self, extra_runs: ExtraRuns) {
+        self.extra_runs = Some(extra_runs);
     }
 
     /// The extra runs that are wanted. JSON is no first screen, and has them only on request.

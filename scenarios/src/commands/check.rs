@@ -5,11 +5,11 @@ use sim_core::linearizability::CallOutcome;
 use sim_core::machine::Judged;
 use sim_core::transactions;
 
+use crate::arguments::{CheckArgs, Format};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, plural, wrapped};
 use crate::base::text_file;
-use crate::cli::{CheckArgs, Format};
 use crate::formats::history::choice::{Object, is_observed};
 use crate::formats::history::events::{Exchange, exchanges};
 use crate::formats::history::model::{Model, Verb};
@@ -24,17 +24,12 @@ const WIDTH: usize = 40;
 ///
 /// # Errors
 /// When the file cannot be read or understood.
-pub fn check(args: &CheckArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    check_as(args, Some(Object::of_model(args.model)), format, terminal)
-}
-
-/// The same for this object, or for the one that follows from the operations.
-pub(crate) fn check_as(
+pub(crate) fn check(
     args: &CheckArgs,
-    named: Option<Object>,
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
+    let named = args.model;
     let shown = args.history.display().to_string();
     if !args.history.exists() {
         let message = format!("there is no file {shown}");

@@ -5,12 +5,12 @@ use std::fs;
 use serde_json::json;
 use sim_core::outcome::Metrics;
 
+use crate::arguments::{CompareArgs, Format};
 use crate::base::diagnostic::{clean, did_you_mean};
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::terminal::{Terminal, Volume};
-use crate::cli::flags::CompareFlags;
-use crate::cli::{CompareArgs, Format};
 use crate::findings::budget::Budget;
 use crate::findings::compared::Compared;
 use crate::findings::comparison::{Threshold, Wanted, rows, stat_of};
@@ -20,15 +20,13 @@ use crate::findings::status::Status;
 use crate::findings::{caveat, equal_defaults, ignored};
 use crate::load::expect::Stat;
 use crate::load::grid::SIDES;
-use crate::load::point::inline;
-use crate::load::scenario::Overrides;
 use crate::output::compare::{answer, brief, gate, print};
 use crate::output::extra_runs::Checked;
 use crate::output::screen::differences::SideSettings;
 use crate::runs::results::ENGINE;
 
 mod sides;
-mod job;
+pub(crate) mod job;
 #[cfg(feature = "charts")]
 mod pictures;
 mod running;
@@ -42,39 +40,33 @@ use super::screen;
 /// # Errors
 /// When a side is wrong, the sides do not match, or a file cannot be read or written. What can be
 /// found wrong before anything is run is.
-pub fn compare(args: &CompareArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    compare_with(args, &CompareFlags::default(), format, terminal)
-}
-
-pub(crate) fn compare_with(
+pub(crate) fn compare(
     args: &CompareArgs,
-    flags: &CompareFlags,
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
+    args.moved.apply()?;
+    args.extra.apply(terminal);
     if let Some(job) = job::asked(args) {
-        return job::compare(job, (args, flags), format, terminal);
+        return job::compare(job, args, format, terminal);
     }
     let limits = args.fail_on.iter().filter(|text| *text != STATUS);
     let thresholds = limits.map(|text| Threshold::read(text).map_err(usage));
     let thresholds: Vec<Threshold> = thresholds.collect::<Result<_, _>>()?;
-    let Sides { prepared, overrides, released_names } =
-        sides::prepare(args, flags.dry_run, terminal)?;
+    let Sides { prepared, edits, released_names } = sides::prepare(args, terminal)?;
     let metrics = metrics(args, &thresholds, &prepared)?;
-    if flags.dry_run {
+    if args.dry_run {
         let jobs = super::threads::jobs(args.threads.jobs, terminal);
         let estimate = Planned::of(prepared)?.estimate(jobs)?;
         return estimate.print(format == Format::Json, terminal).map(|()| 0);
     }
-    let (set, profile) = (args.laid.set.clone(), args.laid.profile.clone());
-    let laid = Overrides { set, over: args.over.clone(), profile };
+    let laid = args.laid.edits_with(&args.over);
     if let Some(file) = &args.keep.save {
         if args.faults.is_some() {
             return Err(usage("--save cannot be used with --faults".into()));
         }
         let mut laid = laid.clone();
-        laid.set
-            .extend(sides::axis_of_sides(args).map(|by| format!("{SIDES}={}", inline(&json!(by)))));
+        sides::axis_of_sides(args).iter().for_each(|by| laid.add(SIDES, &json!(by)));
         super::save::save(file, (&sides::meant(args), &laid), args.seeds.as_ref(), terminal)?;
     }
     let labels = prepared[0].labels();
@@ -110,7 +102,7 @@ pub(crate) fn compare_with(
     let mut extra = None;
     if let Some((plan, mut budget)) = with_budget(terminal.extra_runs()) {
         extra = Some(pool(jobs)?.install(|| Checked {
-            ignored: ignored::find(plan, &overrides, &mut budget),
+            ignored: ignored::find(plan, &edits, &mut budget),
             sensitivity: Sensitivity::of_ranking(&compared, plan, &mut budget),
         }));
     }
@@ -136,7 +128,7 @@ pub(crate) fn compare_with(
         crate::base::text_file::write(&file, print::table(&rows, &released_names))?;
         terminal.wrote("table", &file)
     });
-    let (page, pictures): (Option<std::path::PathBuf>, _) = match flags.no_figures {
+    let (page, pictures): (Option<std::path::PathBuf>, _) = match args.no_figures {
         #[cfg(feature = "charts")]
         false => {
             let mut screen = screen_of(true);
@@ -169,8 +161,8 @@ pub(crate) fn compare_with(
 }
 
 /// The words of the same comparison.
-fn again(args: &CompareArgs, overrides: &Overrides, terminal: &Terminal) -> String {
-    let stored = || screen::typed(args.sides.iter(), overrides);
+fn again(args: &CompareArgs, edits: &Edits, terminal: &Terminal) -> String {
+    let stored = || screen::typed(args.sides.iter(), edits);
     let mut words =
         format!("compare {}", terminal.plain_words().map_or_else(stored, str::to_owned));
     let seeds = args.seeds.as_ref().map(ToString::to_string);

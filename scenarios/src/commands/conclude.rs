@@ -3,10 +3,10 @@
 use serde_json::{Value as Json, json};
 use sim_core::settings::{Settings, Value};
 
+use crate::arguments::{EndingArgs, Format};
 use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::terminal::{ExtraRuns, SHOWN, Terminal, plural, wrapped};
-use crate::cli::{EndingArgs, Format, OverArgs};
 use crate::findings::budget::Budget;
 use crate::findings::failure::Failure;
 use crate::findings::panels::{self, HeldOut};
@@ -62,7 +62,7 @@ pub struct Judged {
 ///
 /// # Errors
 /// When the results cannot be written.
-pub fn conclude(
+pub(crate) fn conclude(
     finished: &Finished<'_>,
     args: EndingArgs,
     format: Format,
@@ -95,7 +95,7 @@ pub fn conclude(
     let budget = Budget::of(wanted, plan, result.failures.events);
     let mut extra = Checked::default();
     if let Some(mut budget) = budget {
-        let overrides = vec![plan_file.overrides.clone(); plan.scenarios.len()];
+        let overrides = vec![plan_file.edits(); plan.scenarios.len()];
         pool(jobs)?.install(|| {
             extra.ignored = ignored::find(plan, &overrides, &mut budget);
             extra.sensitivity = Sensitivity::of_sweep(&findings, &mut budget);
@@ -147,7 +147,7 @@ pub fn conclude(
         terminal.is_verbose() || cause.is_some() || summary.kind == "undecided" || code != 0;
     let next = (is_complete && has_next).then(|| {
         screen::sweep::testing(&findings, terminal.plain_words())
-            .unwrap_or_else(|| screen::sweep::next(&findings, cause, &dir, &plan_file.overrides))
+            .unwrap_or_else(|| screen::sweep::next(&findings, cause, &dir, &plan_file.edits()))
     });
     if terminal.is_verbose() {
         let lines = lines(finished, &findings, &kept, terminal.width());
@@ -215,7 +215,7 @@ impl Judged {
     ///
     /// # Errors
     /// When the charts cannot be drawn.
-    pub fn draw(
+    pub(crate) fn finish(
         mut self,
         args: EndingArgs,
         folder: &Folder,
@@ -276,8 +276,6 @@ fn lines(
     width: usize,
 ) -> Vec<String> {
     let Finished { plan, recipe, folder, gathered: result, .. } = *finished;
-    let Overrides { set, profile, .. } = recipe.overrides.clone();
-    let overrides = OverArgs { set, profile };
     let mut lines = vec![String::new(), title(plan)];
     let wrap = |lines: Vec<String>| -> Vec<String> {
         lines.iter().flat_map(|line| wrapped(line, "      ", width)).collect()
@@ -298,7 +296,7 @@ fn lines(
         wrap(super::judged::untested(plan, &result.folds)),
         wrap(super::marks::lines(&result.folds)),
         result.adaptive.as_ref().map_or_else(Vec::new, |adaptive| adapted(plan, adaptive)),
-        failures::lines(&result.failures, kept, plan, folder, &overrides),
+        failures::lines(&result.failures, kept, plan, folder, &recipe.edits()),
     ];
     for section in sections.into_iter().filter(|section| !section.is_empty()) {
         lines.push(String::new());

@@ -8,17 +8,18 @@ use rayon::prelude::*;
 use serde_json::json;
 use sim_core::progress::Probe;
 
+use crate::arguments::CompareArgs;
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::seeds::Seeds;
 use crate::base::sources::Sources;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::{Terminal, Volume, plural};
-use crate::cli::CompareArgs;
 use crate::load::curve::{CURVE, RATE, Search};
 use crate::load::label::with_protocol;
-use crate::load::point::{Point, inline};
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::point::Point;
+use crate::load::scenario::{self, Scenario};
 use crate::runs::peak;
 use crate::runs::plan::Plan;
 use crate::runs::stored_peaks::StoredPeaks;
@@ -43,11 +44,11 @@ pub(super) fn is_wanted(points: &[Point], terminal: &Terminal) -> bool {
     !open.is_empty() && obstacle.is_none()
 }
 
-/// Searches for the peaks of a plan, and adds them to its `overrides`. Returns the plan with the loads of each curve, and
+/// Searches for the peaks of a plan, and adds them to its `edits`. Returns the plan with the loads of each curve, and
 /// where its settings were written. Below `results`, the same search is made only once.
 pub(super) fn with_loads(
     plan: &Plan,
-    overrides: &mut Overrides,
+    edits: &mut Edits,
     results: Option<&Path>,
     terminal: &Terminal,
 ) -> Result<(Plan, Sources), Error> {
@@ -66,13 +67,12 @@ pub(super) fn with_loads(
         }
     }
 
-    let mut found = overrides.clone();
-    found.set.push(format!("{CURVE}={}", inline(&json!(peaks))));
+    let mut found = edits.clone();
+    found.add(CURVE, &json!(peaks));
     let recorded: Vec<_> = plan.scenarios.iter().map(Scenario::recorded).collect();
-    let (scenarios, sources) =
-        scenario::restore_with_sources(&recorded, &found, Terminal::colours_errors())?;
+    let (scenarios, sources) = scenario::reopen(&recorded, &found, Terminal::colours_errors())?;
     let loads = Plan::new(scenarios, Some(plan.seeds.clone()))?;
-    *overrides = found;
+    *edits = found;
     Ok((loads, sources))
 }
 
@@ -84,17 +84,17 @@ fn announce(curves: usize, terminal: &Terminal) {
 /// The sides of a comparison, with the loads of those that are curves.
 pub(super) fn of_sides(
     scenarios: Vec<Scenario>,
-    overrides: Vec<&mut Overrides>,
+    edits: Vec<&mut Edits>,
     seeds_of: &(dyn Fn(&Scenario) -> Seeds + Sync),
-    (args, is_dry_run): (&CompareArgs, bool),
+    args: &CompareArgs,
     terminal: &Terminal,
 ) -> Result<Vec<Scenario>, Error> {
     let curves = scenarios.iter().filter(|side| is_wanted(&side.points, terminal)).count();
     if curves == 0 {
         return Ok(scenarios);
     }
-    if curves < scenarios.len() || is_dry_run {
-        terminal.note(if is_dry_run {
+    if curves < scenarios.len() || args.dry_run {
+        terminal.note(if args.dry_run {
             "the estimate is that of one load of each curve, without the search for its peak"
         } else {
             "`curve` is ignored, since not all sides are curves; curve=true makes them so"
@@ -102,14 +102,14 @@ pub(super) fn of_sides(
         return Ok(scenarios);
     }
 
-    let side = |(scenario, overrides): (Scenario, &mut Overrides)| {
+    let side = |(scenario, edits): (Scenario, &mut Edits)| {
         let seeds = seeds_of(&scenario);
         let (mut plan, _) =
-            with_loads(&Plan::new(vec![scenario], Some(seeds))?, overrides, None, terminal)?;
+            with_loads(&Plan::new(vec![scenario], Some(seeds))?, edits, None, terminal)?;
         Ok(Scenario { points: plan.points, ..plan.scenarios.remove(0) })
     };
     let jobs = super::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
-    let sides = scenarios.into_par_iter().zip(overrides).with_max_len(1).map(side);
+    let sides = scenarios.into_par_iter().zip(edits).with_max_len(1).map(side);
     // All errors are gathered, so that the first does not depend on the threads.
     pool(jobs)?.install(|| sides.collect::<Vec<_>>()).into_iter().collect()
 }

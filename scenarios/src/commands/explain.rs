@@ -9,24 +9,24 @@ use sim_core::settings::{Origin, Settings, Value};
 
 use super::assumptions::{live, safe};
 use super::glossary;
+use crate::arguments::{ExplainArgs, Format};
 use crate::base::diagnostic::{clean, did_you_mean};
 use crate::base::error::Error;
 use crate::base::setting_names::stored;
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
-use crate::cli::{ExplainArgs, Format};
 use crate::load::catalog;
 use crate::load::grid::Axis;
 use crate::load::need::Need;
 use crate::load::point::{Point, inline, plain, text};
 use crate::load::quorums;
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 use crate::load::unmet::keys_with_needs;
 use crate::runs::plan::Plan;
 use crate::runs::results;
 
 /// What `explain` is asked if it is asked nothing.
-pub(crate) const OVERVIEW: &str = "words";
+const OVERVIEW: &str = "words";
 
 /// The most columns before the comment of a setting, unless the setting itself is longer.
 const COMMENT_COLUMN: usize = 48;
@@ -35,11 +35,14 @@ const COMMENT_COLUMN: usize = 48;
 ///
 /// # Errors
 /// When it is wrong, or has no such section.
-pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let laid = &args.scenario.over;
-    let overrides =
-        Overrides { set: laid.set.clone(), over: args.over.clone(), profile: laid.profile.clone() };
-    let references = [args.scenario.scenario.clone()];
+pub(crate) fn explain(
+    args: &ExplainArgs,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    let (name, laid) = (&args.scenario.scenario, &args.scenario.over);
+    let edits = laid.edits_with(&args.over);
+    let references = [if name.is_empty() { OVERVIEW } else { name }.to_owned()];
     // Faults and protocols also name scenarios, which programs may ask for.
     let is_plain = format == Format::Human
         && args.section.is_none()
@@ -64,7 +67,7 @@ pub fn explain(args: &ExplainArgs, format: Format, terminal: &mut Terminal) -> R
             return lines.iter().try_for_each(|line| terminal.line(line)).map(|()| 0);
         }
     }
-    let (scenarios, sources) = scenario::load(&references, &overrides, Terminal::colours_errors())?;
+    let (scenarios, sources) = scenario::open(&references, &edits, Terminal::colours_errors())?;
     scenarios.iter().flat_map(|scenario| &scenario.notes).for_each(|note| terminal.note(note));
     let plan = Plan::new(scenarios, None)?;
     let (scenario, first) = (&plan.scenarios[0], &plan.points[0]);

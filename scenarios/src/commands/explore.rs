@@ -4,16 +4,17 @@ use serde_json::{Value as Json, json};
 use sim_core::exploration::Bounds;
 
 use super::honoured::{self, Topic};
+use crate::arguments::{ExploreArgs, Format};
 use crate::base::diagnostic::clean;
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, plural, wrapped};
-use crate::cli::{ExploreArgs, Format, OverArgs};
 use crate::debug::explore::{Failure, Found, Task, search};
 use crate::debug::shrink::file_of;
 use crate::load::expect::Claim;
 use crate::load::identity::identity;
 use crate::load::point::{Point, plain};
-use crate::load::scenario::{self, Overrides};
+use crate::load::scenario::{self};
 
 /// What stands in the place of the scenario's settings: the order of events replaces its delays and its
 /// faults.
@@ -35,11 +36,15 @@ const SETTINGS: [&str; 11] = [
 ///
 /// # Errors
 /// When the scenario is wrong, or the file cannot be written.
-pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let mut over: OverArgs = args.scenario.over.clone();
+pub(crate) fn explore(
+    args: &ExploreArgs,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    let mut over = args.scenario.over.edits();
     let asked = asked(&args.scenario.scenario, &over, terminal)?;
-    over.set.extend(SETTINGS.map(str::to_owned));
-    over.set.push(format!("check={}", json!(asked)));
+    over.set.extend(SETTINGS.map(Edit::from));
+    over.set.push(Edit::new("check", &json!(asked)));
     let (scenario, point) = super::one(&args.scenario.scenario, &over, None, terminal)?;
     super::machines::refuse("explore", std::slice::from_ref(&point), &scenario.reference)?;
     if let Some(out) = &args.out {
@@ -122,11 +127,9 @@ pub fn explore(args: &ExploreArgs, format: Format, terminal: &mut Terminal) -> R
 }
 
 /// The properties that the scenario asks for beside those that its protocol promises. It also says what is ignored.
-fn asked(reference: &str, laid: &OverArgs, terminal: &Terminal) -> Result<Vec<String>, Error> {
-    let OverArgs { set, profile } = laid.clone();
-    let overrides = Overrides { set, over: Vec::new(), profile };
+fn asked(reference: &str, edits: &Edits, terminal: &Terminal) -> Result<Vec<String>, Error> {
     let (scenarios, _) =
-        scenario::load(&[reference.to_owned()], &overrides, Terminal::colours_errors())?;
+        scenario::open(&[reference.to_owned()], edits, Terminal::colours_errors())?;
     for scenario in &scenarios {
         let is_checked =
             |claim: &Claim| matches!(claim, Claim::Property { .. } | Claim::Sound { .. });

@@ -8,10 +8,10 @@ use std::path::{Path, PathBuf};
 use records::guard::guarded;
 use serde_json::{Value as Json, json};
 
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::registry;
 use crate::base::terminal::{Terminal, plural};
-use crate::cli::OverArgs;
 use crate::debug::export::mermaid;
 use crate::debug::reproduce::TracedRun;
 use crate::debug::shrink::{self, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
@@ -266,12 +266,12 @@ fn write(
 }
 
 /// What people are told of the failures of a sweep.
-pub fn lines(
+pub(crate) fn lines(
     failures: &Failures,
     told: &[FailureReport<'_>],
     plan: &Plan,
     folder: &Folder,
-    laid: &OverArgs,
+    edits: &Edits,
 ) -> Vec<String> {
     let (program, sweep) = (registry::program(), quoted(&folder.dir().to_string_lossy()));
     let mut lines = Vec::new();
@@ -283,12 +283,8 @@ pub fn lines(
         }
         let Some(Kept { trace, smaller }) = kept else {
             let (scenario, point) = (plan.scenario_of(failure.point), &plan.points[failure.point]);
-            let command = crate::debug::reproduce::trace_command(
-                scenario,
-                point,
-                &laid.overrides(),
-                failure.seed,
-            );
+            let command =
+                crate::debug::reproduce::trace_command(scenario, point, edits, failure.seed);
             lines.push(format!("      trace   {command}"));
             continue;
         };

@@ -4,10 +4,10 @@ use std::path::Path;
 
 use serde_json::json;
 
+use crate::arguments::{FmtArgs, Format};
 use crate::base::error::Error;
 use crate::base::overwrite;
 use crate::base::terminal::Terminal;
-use crate::cli::{FmtArgs, Format};
 use crate::load::catalog;
 use crate::load::defaults::NEWEST;
 use crate::load::expect::{Claim, Share};
@@ -18,11 +18,7 @@ use crate::load::scenario::{self, Overrides, Recorded};
 ///
 /// # Errors
 /// When a file is no valid scenario, or cannot be written.
-pub fn fmt(args: &FmtArgs, terminal: &mut Terminal) -> Result<u8, Error> {
-    fmt_as(args, Format::Human, terminal)
-}
-
-pub(crate) fn fmt_as(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+pub(crate) fn fmt(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     // All are looked at first, so that a refusal of `fmt *` has changed nothing.
     let references = super::test::references(&args.paths, &[])?;
     for file in &references {
@@ -31,6 +27,10 @@ pub(crate) fn fmt_as(args: &FmtArgs, format: Format, terminal: &mut Terminal) ->
 
     let (mut code, mut files) = (0, Vec::new());
     for file in references {
+        // What loads is its expansion, and a question has no shorter form.
+        if super::question::Question::read(file.as_ref())?.is_some() {
+            continue;
+        }
         let shown = super::quoted(&file);
         let (read, _) = scenario::load(
             std::slice::from_ref(&file),

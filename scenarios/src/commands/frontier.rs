@@ -8,9 +8,9 @@ use serde_json::json;
 
 use self::report::{answer, object, table, verdict, write};
 use self::search::{Planned, Search};
+use crate::arguments::{Format, FrontierArgs};
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, wrapped};
-use crate::cli::{Format, FrontierArgs};
 use crate::findings::status::Status;
 use crate::output::outcome::Mark;
 use crate::runs::results::slug;
@@ -20,20 +20,15 @@ use crate::study::run::Runner;
 ///
 /// # Errors
 /// When the scenario or an axis is wrong, or the results cannot be written.
-pub fn frontier(args: &FrontierArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    frontier_with(args, false, format, terminal)
-}
-
-pub(crate) fn frontier_with(
+pub(crate) fn frontier(
     args: &FrontierArgs,
-    is_dry_run: bool,
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
     let search = Search::new(args, terminal)?;
     let Planned { cells, study, attacks } = search.plan()?;
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    if is_dry_run {
+    if args.dry_run {
         return study.estimate(jobs)?.print(format == Format::Json, terminal).map(|()| 0);
     }
 

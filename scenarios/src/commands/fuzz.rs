@@ -11,17 +11,17 @@ use sim_core::outcome::Verdict;
 use self::progress::Progress;
 use super::honoured::{self, Topic};
 use super::screen;
+use crate::arguments::{Format, FuzzArgs};
 use crate::base::diagnostic::clean;
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::registry::program;
 use crate::base::terminal::Terminal;
-use crate::cli::flags::FuzzFlags;
-use crate::cli::{Format, FuzzArgs, OverArgs};
 use crate::debug::search::necessity::Necessity;
 use crate::debug::search::{Budget, Corpus, Finding, Report, Request, Search};
 use crate::debug::shrink::kept_point;
 use crate::findings::evaluate::{verdict_code, worst};
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 
 /// The work of a search, in events of Raft: about a minute on two cores.
 const SEARCH: u64 = 170_000_000;
@@ -32,42 +32,31 @@ const INTERRUPTED: u8 = 5;
 ///
 /// # Errors
 /// When the scenario is wrong, or the file cannot be written.
-pub fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    fuzz_with(args, &FuzzFlags::default(), format, terminal)
-}
-
-pub(crate) fn fuzz_with(
-    args: &FuzzArgs,
-    flags: &FuzzFlags,
-    format: Format,
-    terminal: &mut Terminal,
-) -> Result<u8, Error> {
-    let OverArgs { set, profile } = args.scenario.over.clone();
-    let overrides = Overrides { set, over: Vec::new(), profile };
+pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    let edits = args.scenario.over.edits();
     let names = [args.scenario.scenario.clone()];
-    let scenario = open(&names, &overrides, terminal)?;
+    let scenario = open(&names, &edits, terminal)?;
 
-    let budget = match (flags.has_default_budget, flags.max_time) {
-        (false, _) => Budget::Events(args.events),
-        (true, None) => Budget::Work(SEARCH),
-        (true, Some(_)) => Budget::Work(u64::MAX),
+    let budget = match (args.events, args.max_time) {
+        (Some(events), _) => Budget::Events(events),
+        (None, None) => Budget::Work(SEARCH),
+        (None, Some(_)) => Budget::Work(u64::MAX),
     };
-    let corpus = Corpus::shared(&scenario, flags.out.as_deref());
-    let request = Request { scenario: &scenario, corpus, first: flags.seed, budget, test: None };
+    let corpus = Corpus::shared(&scenario, args.out.as_deref());
+    let request = Request { scenario: &scenario, corpus, first: args.seed, budget, test: None };
     let search = Search::new(&request);
 
     let pool = crate::base::pool::pool(super::threads::jobs(args.threads.jobs, terminal))?;
     let stopped = super::threads::interruption();
-    let mut progress = Progress::new(terminal, format, flags.max_time, &stopped);
+    let mut progress = Progress::new(terminal, format, args.max_time, &stopped);
     let report = pool.install(|| search.run(&mut progress));
     let is_time_up = progress.is_time_up();
     progress.finish()?;
 
-    let words = terminal
-        .plain_words()
-        .map_or_else(|| screen::typed(names.iter(), &overrides), str::to_owned);
+    let words =
+        terminal.plain_words().map_or_else(|| screen::typed(names.iter(), &edits), str::to_owned);
     let mut command = format!("fuzz {words}");
-    if let Some(out) = &flags.out {
+    if let Some(out) = &args.out {
         command += &format!(" -o {}", super::quoted(&out.to_string_lossy()));
     }
     let mut notes = summary::notes(&scenario, &report, &format!("{} {command}", program()));
@@ -93,8 +82,8 @@ pub(crate) fn fuzz_with(
     } else {
         summary::of(&report, &notes).print(terminal)?;
         command += &format!(" --seed {}", report.tally.next);
-        command.extend((!flags.has_default_budget).then(|| format!(" --events {}", args.events)));
-        command.extend(flags.max_time.map(|time| format!(" --max-time {time}")));
+        command.extend(args.events.map(|events| format!(" --events {events}")));
+        command.extend(args.max_time.map(|time| format!(" --max-time {time}")));
         screen::next(&command, terminal)?;
     }
 
@@ -104,8 +93,8 @@ pub(crate) fn fuzz_with(
     }
 }
 
-fn open(names: &[String], overrides: &Overrides, terminal: &Terminal) -> Result<Scenario, Error> {
-    let scenario = scenario::load(names, overrides, Terminal::colours_errors())?.0.pop();
+fn open(names: &[String], edits: &Edits, terminal: &Terminal) -> Result<Scenario, Error> {
+    let scenario = scenario::open(names, edits, Terminal::colours_errors())?.0.pop();
     let scenario = scenario
         .filter(|it| !it.points.is_empty())
         .ok_or_else(|| Error::Internal("a scenario without points".into()))?;

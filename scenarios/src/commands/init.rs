@@ -17,8 +17,16 @@ const FILES: [(&str, &str); 3] = [
     ("client.py", include_str!("init/client.py")),
 ];
 
+#[derive(clap::Args)]
+pub(crate) struct InitArgs {
+    /// Where to write them; default: here.
+    #[arg(value_name = "DIR")]
+    folder: Option<PathBuf>,
+}
+
 /// Writes all of the files, or none.
-pub(crate) fn init(folder: &Path) -> Result<u8, Error> {
+pub(super) fn init(args: &InitArgs) -> Result<u8, Error> {
+    let folder = args.folder.as_deref().unwrap_or(Path::new(""));
     if let Some((name, _)) =
         FILES.iter().find(|(name, _)| folder.join(name).symlink_metadata().is_ok())
     {

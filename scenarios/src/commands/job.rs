@@ -1,25 +1,67 @@
 //! `synod job -- PROGRAM`: writes the scenario of a job, which `test` then searches.
 
-use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use clap::ArgMatches;
 use serde_json::{Value as Json, json};
 
+use crate::arguments::{Format, TestArgs, ThreadArgs};
 use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
+use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::debug::shrink::in_toml;
 use crate::load::program::seen_from;
 use crate::runs::results::slug;
 
-/// Writes the scenario, and returns the words that test it.
-pub(crate) fn words(matches: &ArgMatches, terminal: &Terminal) -> Result<Vec<OsString>, Error> {
-    let texts = |id: &str| Vec::from_iter(matches.get_many::<String>(id).into_iter().flatten());
-    let command = texts("program");
+#[derive(clap::Args)]
+pub(crate) struct JobArgs {
+    /// The program and its arguments, such as: -- python3 agents.py
+    #[arg(required = true, last = true)]
+    program: Vec<String>,
+    /// It must end within this time; default: 1h.
+    #[arg(long, value_name = "TIME")]
+    deadline: Option<String>,
+    /// It may send so many requests to the provider.
+    #[arg(long, value_name = "N")]
+    most_calls: Option<u32>,
+    /// Its calls may cost so much, at the prices of --team.
+    #[arg(long, value_name = "COST")]
+    most_cost: Option<f64>,
+    /// A line of its output must match this.
+    #[arg(long, value_name = "REGEX")]
+    result: Option<String>,
+    /// It must succeed after so many failures; default: 3.
+    #[arg(long, value_name = "N")]
+    tolerates: Option<u32>,
+    /// The models, with their times and prices.
+    #[arg(long, value_name = "FILE")]
+    team: Option<String>,
+    #[arg(
+        long,
+        value_name = "URL",
+        help = "An endpoint that counts effects, such as http://payments/refunds"
+    )]
+    tool: Vec<String>,
+    /// A host that it may look for in vain, such as that of its telemetry.
+    #[arg(long, value_name = "HOST")]
+    unreachable: Vec<String>,
+    /// A variable of the program; none is inherited.
+    #[arg(long, value_name = "NAME=VALUE")]
+    env: Vec<String>,
+    /// Write the scenario to this new file; default: below results.
+    #[arg(long, value_name = "FILE")]
+    save: Option<PathBuf>,
+    /// The cases of the search; default: 0..100.
+    #[arg(long)]
+    seeds: Option<Seeds>,
+    #[command(flatten)]
+    threads: ThreadArgs,
+}
 
-    let file = match matches.get_one::<PathBuf>("save") {
+/// Writes the scenario, and tests it.
+pub(super) fn job(args: &JobArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    let file = match &args.save {
         Some(file) if file.symlink_metadata().is_ok() => {
             let message = format!("{} exists already; nothing was written", file.display());
             return Err(Error::Usage {
@@ -29,7 +71,7 @@ pub(crate) fn words(matches: &ArgMatches, terminal: &Terminal) -> Result<Vec<OsS
         }
         Some(file) => file.clone(),
         None => {
-            let name = name_of(&command);
+            let name = name_of(&args.program);
             Path::new("results").join(&name).join(format!("{name}.toml"))
         }
     };
@@ -41,44 +83,41 @@ pub(crate) fn words(matches: &ArgMatches, terminal: &Terminal) -> Result<Vec<OsS
     if !here.is_empty() {
         text += &in_toml("folder", &json!(here));
     }
-    if let Some(team) = matches.get_one::<String>("team") {
+    if let Some(team) = &args.team {
         text += &in_toml("team", &json!(seen_from(&file, team)));
     }
-    text += &format!("\n{}", in_toml("job", &job(matches, &command)?));
-    for url in texts("tool") {
+    text += &format!("\n{}", in_toml("job", &table(args)?));
+    for url in &args.tool {
         text += &format!("\n[[tool]]\n{}", in_toml("url", &json!(url)));
     }
     crate::base::text_file::write(&file, text.trim_start())?;
     terminal.note(&format!("scenario {}", file.display()));
 
-    let mut words = vec!["test".into(), file.into_os_string()];
-    for option in ["seeds", "jobs"] {
-        let values = matches.get_raw(option).into_iter().flatten();
-        words.extend(values.map(|value| format!("--{option}={}", value.display()).into()));
-    }
-    Ok(words)
+    let (paths, seeds) = (vec![file.to_string_lossy().into_owned()], args.seeds.clone());
+    super::test::test(
+        &TestArgs { paths, seeds, threads: args.threads, ..TestArgs::default() },
+        format,
+        terminal,
+    )
 }
 
 /// The last word that names a file is the script, if there is one.
-fn name_of(command: &[&String]) -> String {
+fn name_of(command: &[String]) -> String {
     let script = command.iter().rfind(|word| Path::new(word).is_file()).unwrap_or(&command[0]);
     slug(&Path::new(script).file_stem().unwrap_or_default().to_string_lossy())
 }
 
-fn job(matches: &ArgMatches, command: &[&String]) -> Result<Json, Error> {
-    let mut job = json!({ "command": command });
-    for key in ["deadline", "result"] {
-        matches.get_one::<String>(key).into_iter().for_each(|text| job[key] = json!(text));
-    }
-    for key in ["most_calls", "tolerates"] {
-        matches.get_one::<u32>(key).into_iter().for_each(|count| job[key] = json!(count));
-    }
-    matches.get_one::<f64>("most_cost").into_iter().for_each(|cost| job["most_cost"] = json!(cost));
+fn table(args: &JobArgs) -> Result<Json, Error> {
+    let JobArgs {
+        program, deadline, most_calls, most_cost, result, tolerates, unreachable, ..
+    } = args;
+    let mut job = json!({
+        "command": program, "deadline": deadline, "result": result, "most_calls": most_calls,
+        "tolerates": tolerates, "most_cost": most_cost, "unreachable": unreachable,
+    });
+    job.as_object_mut().expect("a table").retain(|_, it| !it.is_null() && *it != json!([]));
 
-    if let Some(hosts) = matches.get_many::<String>("unreachable") {
-        job["unreachable"] = hosts.map(String::as_str).collect();
-    }
-    for pair in matches.get_many::<String>("env").into_iter().flatten() {
+    for pair in &args.env {
         // The value is not repeated in an error, since it may be a key.
         let refusal = |message: &str| Error::Usage {
             message: message.to_owned(),

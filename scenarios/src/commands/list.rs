@@ -9,14 +9,14 @@ use sim_core::coverage::CoverageMark;
 use sim_core::fault::{FaultKind, KEYS, Profile, Shape};
 use sim_core::simulation::Entry;
 
+use crate::arguments::{Format, ListArgs, Listing, Topic};
 use crate::base::error::Error;
 use crate::base::registry;
 use crate::base::sources::Sources;
 use crate::base::terminal::{Terminal, aligned};
-use crate::cli::{Format, ListArgs, Topic};
 use crate::load::catalog;
 
-pub(crate) mod agents;
+mod agents;
 mod keys;
 mod protocols;
 
@@ -40,8 +40,12 @@ const TOPICS: [Topic; 13] = [
 ///
 /// # Errors
 /// When stdout takes nothing.
-pub fn list(args: &ListArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let topics = args.topic.map_or(TOPICS.to_vec(), |topic| vec![topic]);
+pub(crate) fn list(args: &ListArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    let topics = match args.topic {
+        Some(Listing::Agents) => return agents::list(format, terminal),
+        Some(Listing::Topic(topic)) => vec![topic],
+        None => TOPICS.to_vec(),
+    };
     if format == Format::Json {
         let mut document = json!({ "schema": "synod.list/1" });
         for topic in topics {

@@ -3,13 +3,16 @@
 use std::ffi::OsString;
 use std::path::Path;
 
+use clap::Parser as _;
 use serde_json::json;
 
+use super::{Command, Invocation, Words};
+use crate::arguments::Format;
+use crate::arguments::maelstrom::{Concurrency, Distribution, MODELS, Test};
 use crate::base::diagnostic::{clean, quoted};
 use crate::base::error::Error;
 use crate::base::registry;
-use crate::base::terminal::Terminal;
-use crate::cli::maelstrom::{Concurrency, Distribution, MODELS, Test};
+use crate::base::terminal::{Terminal, Volume};
 use crate::load::program::PROGRAM;
 
 /// The kinds from which Jepsen draws (`partition-specs` in `nemesis/combined.clj`). They take turns, if there are more than
@@ -17,8 +20,8 @@ use crate::load::program::PROGRAM;
 const PARTITIONS: [&str; 4] =
     ["target=\"half\"", "shape=\"ring\"", "target=\"random\"", "target=\"third\""];
 
-/// The words that a test stands for, which it also prints.
-pub(crate) fn words(test: &Test, terminal: &Terminal) -> Result<Vec<String>, Error> {
+/// Prints the sweep that a test stands for, and runs exactly those words.
+pub(super) fn test(test: &Test, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     // As for Maelstrom, a name alone is a file here.
     let is_here = !test.bin.contains('/') && Path::new(&test.bin).is_file();
     let bin = if is_here { format!("./{}", test.bin) } else { test.bin.clone() };
@@ -39,7 +42,17 @@ pub(crate) fn words(test: &Test, terminal: &Terminal) -> Result<Vec<String>, Err
     let words = written_out(test, &command, is_virtual);
     let shown: Vec<String> = words.iter().map(|word| quoted(word)).collect();
     terminal.note(&format!("same as  {} {}", registry::program(), shown.join(" ")));
-    Ok(words)
+
+    let line = ["synod", "sweep"].into_iter().chain(words.iter().map(String::as_str));
+    let Command::Sweep(mut sweep) = Invocation::parse_from(line).command else {
+        unreachable!("it names that command")
+    };
+    let mut quiet = Terminal::new(Volume::Quiet);
+    Words::of_sweep(&mut sweep).read(true, 0, &mut quiet)?;
+    terminal.set_plain_words(quiet.plain_words().map(str::to_owned));
+    // The user has typed none of them, so no error quotes them.
+    sweep.laid.line = None;
+    super::sweep::sweep(&sweep, format, terminal)
 }
 
 fn written_out(test: &Test, command: &[String], is_virtual: bool) -> Vec<String> {

@@ -6,17 +6,17 @@ use std::path::Path;
 use clap::Command;
 use clap_mangen::Man;
 
+use crate::arguments::ManArgs;
 use crate::base::diagnostic::{clean, did_you_mean};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
-use crate::cli::{self, ManArgs};
 
 /// Writes one page, or all of them into a folder.
 ///
 /// # Errors
 /// When there is no such verb, or a page cannot be written.
-pub fn man(args: &ManArgs, terminal: &mut Terminal) -> Result<u8, Error> {
-    let mut command = cli::command();
+pub(crate) fn man(args: &ManArgs, terminal: &mut Terminal) -> Result<u8, Error> {
+    let mut command = super::definition();
     command.build();
     if let Some(folder) = &args.out {
         return all(&command, folder, terminal);

@@ -7,9 +7,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
+use crate::arguments::{Format, MergeArgs};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
-use crate::cli::{Format, MergeArgs};
 use crate::findings::evaluate::worst;
 use crate::runs::plan_file::{self, PlanFile};
 use crate::runs::precision::{Adaptive, Precision};
@@ -24,7 +24,16 @@ use super::threads::hold;
 ///
 /// # Errors
 /// When they are not of one sweep, contradict each other, or the results cannot be written.
-pub fn merge(args: &MergeArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+pub(crate) fn merge(
+    args: &MergeArgs,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    if !args.selection.only.is_empty() {
+        return Err(cannot_select(args));
+    }
+    args.moved.apply()?;
+    args.extra.apply(terminal);
     let mut folders = Vec::new();
     for dir in &args.dirs {
         folders.extend(sweeps_in(dir)?);
@@ -54,7 +63,7 @@ pub fn merge(args: &MergeArgs, format: Format, terminal: &mut Terminal) -> Resul
     let finished =
         Finished { plan: &plan, recipe: &recipe, folder: &folder, gathered: &result, jobs };
     let judged = conclude(&finished, args.ending, format, terminal)?;
-    let code = judged.draw(args.ending, &folder, terminal)?;
+    let code = judged.finish(args.ending, &folder, terminal)?;
     if let Repeated::Changed(difference) = repeated {
         let dir = super::quoted(&folder.dir().to_string_lossy());
         terminal.warn(&format!("the result has the stored runs, but {difference}"));
@@ -83,10 +92,10 @@ pub fn merge(args: &MergeArgs, format: Format, terminal: &mut Terminal) -> Resul
 }
 
 /// The error for `--only`. A merge that left runs out would lose them with the folders of the shards.
-pub(crate) fn cannot_select(args: &MergeArgs, only: &[String]) -> Error {
+fn cannot_select(args: &MergeArgs) -> Error {
     let latest = super::quoted(&args.out.join("latest").to_string_lossy());
     let flags: Vec<String> =
-        only.iter().map(|name| format!("--only {}", super::quoted(name))).collect();
+        args.selection.only.iter().map(|name| format!("--only {}", super::quoted(name))).collect();
     Error::Usage {
         message: "`merge` keeps every run of the shards, so select a configuration afterwards"
             .into(),

@@ -1,147 +1,242 @@
-//! The commands of `synod`, one file each.
+//! The commands of `synod`, one file each, and the [`Invocation`] that holds one of them with its arguments.
 
 pub(crate) mod threads;
 mod honoured;
 mod machines;
-pub(crate) mod init;
-pub(crate) mod job;
+mod loading;
+mod examples;
+pub(crate) mod question;
+mod words;
+mod init;
+mod job;
 mod curve;
 mod save;
 mod shown;
 mod changed;
-pub mod trace;
-pub mod failures;
-pub mod list;
+pub(crate) mod trace;
+pub(crate) mod failures;
+pub(crate) mod list;
 mod glossary;
-pub mod explain;
-pub mod gather;
-pub mod run;
-pub mod shrink;
-pub mod replay;
+pub(crate) mod explain;
+pub(crate) mod gather;
+pub(crate) mod run;
+pub(crate) mod shrink;
+pub(crate) mod replay;
 #[cfg(feature = "charts")]
 mod selected;
 #[cfg(feature = "charts")]
-pub mod report;
-pub mod compare;
-pub mod explore;
-pub mod fuzz;
-pub mod check;
+pub(crate) mod report;
+pub(crate) mod compare;
+pub(crate) mod explore;
+pub(crate) mod fuzz;
+pub(crate) mod check;
 #[cfg(feature = "charts")]
-pub mod frontier;
-pub mod conclude;
+pub(crate) mod frontier;
+pub(crate) mod conclude;
 mod opening;
-pub mod sweep;
-pub mod merge;
-pub mod test;
-pub mod fmt;
-pub mod schema;
-pub mod completions;
-pub mod man;
-pub(crate) mod maelstrom;
+pub(crate) mod sweep;
+pub(crate) mod merge;
+pub(crate) mod test;
+pub(crate) mod fmt;
+pub(crate) mod schema;
+pub(crate) mod completions;
+pub(crate) mod man;
+mod maelstrom;
 pub(crate) mod review;
 
+use clap::{CommandFactory as _, Parser, Subcommand};
+
+use self::loading::{announce, note_earlier_rules, one, repeatable, seed, warn_of_memory};
+use self::words::Words;
+use crate::arguments::maelstrom::{Go, Maelstrom};
+use crate::arguments::*;
 use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
-use crate::base::terminal::Terminal;
-use crate::cli::OverArgs;
-pub use crate::findings::marks;
-use crate::findings::{assumptions, failure, judged, outcome};
-use crate::load::catalog::PROTOCOL;
-use crate::load::point::Point;
-use crate::load::scenario::{self, Scenario, selection};
+use crate::base::registry;
+use crate::base::terminal::{Stdout, Terminal, Volume};
+use crate::findings::{assumptions, failure, judged, marks, outcome};
 #[cfg(feature = "charts")]
-pub use crate::output::page;
-use crate::output::screen;
-pub use crate::output::{answer, manifest, summary};
-#[cfg(feature = "charts")]
-use crate::output::{charts, figure};
-use crate::runs::memory;
-pub use crate::runs::tables;
+use crate::output::{charts, figure, page};
+use crate::output::{manifest, screen, summary};
+use crate::runs::results::ENGINE;
+use crate::runs::tables;
+use crate::short_form::Purpose;
 
-/// Reads the scenario of a command that makes one run, and says which point it will be. A command that replaces
-/// settings has said itself what it ignores.
-fn one(
-    reference: &str,
-    laid: &OverArgs,
-    honoured: Option<honoured::Honoured>,
-    terminal: &Terminal,
-) -> Result<(Scenario, Point), Error> {
-    let overrides = laid.overrides();
-    let (mut scenarios, _) =
-        scenario::load(&[reference.to_owned()], &overrides, Terminal::colours_errors())?;
-    let internal = || Error::Internal("a scenario without points".into());
-    let mut scenario = scenarios.pop().ok_or_else(internal)?;
-    announce(&scenario, terminal);
-    honoured.iter().for_each(|it| it.note_others(&scenario, terminal));
-    let count = scenario.points.len();
-    if count > 1 {
-        let first = &scenario.points[0];
-        let label = crate::load::label::with_protocol(first, None);
-        let has_sides = selection::identities(scenario.points.iter()).len() > 1;
-        let flags = match (has_sides, first.params.is_empty()) {
-            (true, true) => "--only",
-            (true, false) => "--only or --set",
-            (false, _) => "--set",
+/// Simulate agreement protocols under faults; a seed makes each run reproducible.
+#[derive(Parser)]
+#[command(name = "synod", version = ENGINE, max_term_width = 100)]
+pub(crate) struct Invocation {
+    #[command(subcommand)]
+    pub(crate) command: Command,
+    /// Output format.
+    #[arg(long, global = true, value_enum, default_value_t = Format::Human)]
+    pub(crate) format: Format,
+    /// Print results only, without progress and notes.
+    #[arg(short, long, global = true, conflicts_with = "verbose")]
+    pub(crate) quiet: bool,
+    /// Print more details.
+    #[arg(short, long, global = true)]
+    pub(crate) verbose: bool,
+    /// Colour the output.
+    #[arg(long, global = true, value_enum, default_value_t = Color::Auto)]
+    pub(crate) color: Color,
+}
+
+#[derive(Subcommand)]
+pub(crate) enum Command {
+    /// Run one seed of a scenario and show the result.
+    Run(RunArgs),
+    /// Run many seeds, check the expectations, and write tables and charts.
+    Sweep(SweepArgs),
+    /// Merge the shards of a sweep into one result.
+    Merge(MergeArgs),
+    /// Run scenario files as a test suite.
+    Test(TestArgs),
+    /// Compare protocols, scenarios or stored sweeps, paired by seed.
+    Compare(CompareArgs),
+    /// Tell what happened in one run: its story, or every event.
+    Trace(TraceArgs),
+    /// Repeat a run from a trace or a sweep, and check that it is identical.
+    Replay(ReplayArgs),
+    /// Find the smallest scenario that reproduces a failure.
+    Shrink(ShrinkArgs),
+    /// Try all orders of events of a small cluster, up to a bound.
+    Explore(ExploreArgs),
+    /// Look for a bug in several ways, and keep the smallest case as a test.
+    Fuzz(FuzzArgs),
+    #[cfg(feature = "charts")]
+    /// Show where safety and liveness break over two settings, such as nodes and liars.
+    Frontier(FrontierArgs),
+    /// Check whether a history that another program recorded is linearizable.
+    Check(CheckArgs),
+    /// Rewrite scenario files in the short form; their results stay.
+    Fmt(FmtArgs),
+    /// List protocols, scenarios, faults, metrics and more.
+    List(ListArgs),
+    /// Show every setting of a scenario and where it was set, or what a word means.
+    Explain(ExplainArgs),
+    #[cfg(feature = "charts")]
+    /// Redraw the charts of a stored sweep.
+    Report(ReportArgs),
+    /// Print the JSON Schema of scenario files, for completion and checks in editors.
+    Schema,
+    /// Print the completion script for a shell.
+    Completions(CompletionsArgs),
+    /// Print the manual pages.
+    Man(ManArgs),
+    /// Test a node with the command line of Maelstrom.
+    #[command(subcommand)]
+    Maelstrom(Maelstrom),
+    /// Build a Go program so that it runs in virtual time.
+    #[command(subcommand)]
+    Go(Go),
+    /// Find the peak throughput of logs and stores, and draw latency against throughput.
+    Curve(SweepArgs),
+    /// Find the layouts that meet an RTO and an RPO when a node, a zone or a region fails.
+    Review(review::ReviewArgs),
+    /// Write a small server, its client, and a file that tests them under faults.
+    Init(init::InitArgs),
+    /// Test a program of agents against a simulated provider of models.
+    Job(job::JobArgs),
+}
+
+/// The definition for clap, under the name of this program.
+pub(crate) fn definition() -> clap::Command {
+    let program = registry::program();
+    examples::add_to(Invocation::command()).name(program).bin_name(program)
+}
+
+impl Invocation {
+    /// Does what is asked, and returns the exit code.
+    pub(crate) fn run(&self, terminal: &mut Terminal) -> Result<u8, Error> {
+        let format = self.format;
+        if format == Format::Markdown
+            && !terminal.wants_markdown()
+            && !matches!(self.command, Command::List(_))
+        {
+            return Err(Error::Usage {
+                message: "--format markdown works only with sweep, merge, test, compare and list"
+                    .to_owned(),
+                next: "synod raft crash=leader --format markdown".to_owned(),
+            });
+        }
+
+        match &self.command {
+            Command::Run(args) => run::run(args, format, terminal),
+            Command::Sweep(args) | Command::Curve(args) => sweep::sweep(args, format, terminal),
+            Command::Merge(args) => merge::merge(args, format, terminal),
+            Command::Test(args) => test::test(args, format, terminal),
+            Command::Compare(args) => compare::compare(args, format, terminal),
+            Command::Trace(args) => trace::trace(args, format, terminal),
+            Command::Replay(args) => replay::replay(args, format, terminal),
+            Command::Shrink(args) => shrink::shrink(args, format, terminal),
+            Command::Explore(args) => explore::explore(args, format, terminal),
+            Command::Fuzz(args) => fuzz::fuzz(args, format, terminal),
+            #[cfg(feature = "charts")]
+            Command::Frontier(args) => frontier::frontier(args, format, terminal),
+            Command::Check(args) => check::check(args, format, terminal),
+            Command::Fmt(args) => fmt::fmt(args, format, terminal),
+            Command::List(args) => list::list(args, format, terminal),
+            Command::Explain(args) => explain::explain(args, format, terminal),
+            #[cfg(feature = "charts")]
+            Command::Report(args) => report::report(args, format, terminal),
+            Command::Schema => schema::schema(terminal),
+            Command::Completions(args) => completions::completions(args, terminal),
+            Command::Man(args) => man::man(args, terminal),
+            Command::Maelstrom(Maelstrom::Test(test)) => maelstrom::test(test, format, terminal),
+            Command::Go(Go::Build { arguments }) => maelstrom::build_go(arguments),
+            Command::Review(args) => review::review(args, format, terminal),
+            Command::Init(args) => init::init(args),
+            Command::Job(args) => job::job(args, format, terminal),
+        }
+    }
+
+    pub(crate) fn terminal(&self) -> Terminal {
+        use Command::{Compare, Curve, Job, Maelstrom, Merge, Review, Sweep, Test};
+        let has_result = matches!(
+            self.command,
+            Sweep(_)
+                | Merge(_)
+                | Test(_)
+                | Compare(_)
+                | Maelstrom(_)
+                | Curve(_)
+                | Review(_)
+                | Job(_)
+        );
+        let volume = match (self.quiet, self.verbose) {
+            (true, _) => Volume::Quiet,
+            (_, true) => Volume::Verbose,
+            _ => Volume::Normal,
         };
-        terminal
-            .note(&format!("the first of {count} points: {label}  (choose another with {flags})"));
-    }
-    if scenario.points.is_empty() {
-        return Err(internal());
-    }
-    let point = scenario.points.swap_remove(0);
-    machines::admit([&point])?;
-    Ok((scenario, point))
-}
-
-/// Says what people should know of a scenario before it is run.
-fn announce(scenario: &Scenario, terminal: &Terminal) {
-    let Scenario { reference, shown, .. } = scenario;
-    if shown != reference && !shown.starts_with(PROTOCOL) {
-        terminal.detail(&format!("scenario {reference}: {shown}"));
-    }
-    for note in &scenario.notes {
-        terminal.note(note);
-    }
-    if let Some(caveat) = crate::findings::caveat::before_runs(&scenario.points) {
-        terminal.note(&caveat.to_string());
-    }
-    warn_of_memory(scenario, terminal);
-}
-
-/// For commands whose answer has no caveats.
-fn note_earlier_rules(points: &[Point], terminal: &Terminal) {
-    if points.iter().any(Point::has_earlier_rules) {
-        terminal.warn(&crate::output::caveat::line(&crate::findings::caveat::Caveat::EarlierRules));
+        Terminal::new(volume).with(match self.format {
+            Format::Json => Stdout::Json,
+            Format::Markdown if has_result => Stdout::Markdown,
+            Format::Human | Format::Markdown => Stdout::Text,
+        })
     }
 }
 
-/// Warns of a cluster that is larger than its protocol is known to fit, unless its settings make it cheap.
-fn warn_of_memory(scenario: &Scenario, terminal: &Terminal) {
-    let nodes = |point: &&Point| point.simulation.setup().nodes;
-    let is_large = |point: &&Point| nodes(point) > point.simulation.most_nodes();
-    if let Some(point) = scenario.points.iter().filter(is_large).max_by_key(nodes)
-        && let Some(line) = crate::output::estimate::of_cluster(point, memory::estimate(point))
-    {
-        terminal.warn(&line);
+impl Command {
+    /// Where a command keeps its plain words, if it takes any.
+    pub(crate) fn words(&mut self) -> Result<Option<Words<'_>>, Error> {
+        Ok(Some(match self {
+            Self::Sweep(args) => Words::of_sweep(args),
+            Self::Curve(args) => Words::of_sweep(args).with_curve(),
+            Self::Review(args) => args.words()?,
+            Self::Test(args) => Words::of_test(args),
+            Self::Compare(args) => Words::of_comparison(args),
+            Self::Run(args) => Words::of_one("run", Purpose::Run, &mut args.scenario),
+            Self::Trace(args) => Words::of_one("trace", Purpose::Other, &mut args.scenario),
+            Self::Shrink(args) => Words::of_one("shrink", Purpose::Other, &mut args.scenario),
+            Self::Explore(args) => Words::of_one("explore", Purpose::Other, &mut args.scenario),
+            Self::Fuzz(args) => Words::of_one("fuzz", Purpose::Fuzz, &mut args.scenario),
+            #[cfg(feature = "charts")]
+            Self::Frontier(args) => Words::of_one("frontier", Purpose::Other, &mut args.scenario)
+                .with_axes(&mut args.over),
+            Self::Explain(args) => Words::of_one("explain", Purpose::Explain, &mut args.scenario)
+                .with_axes(&mut args.over),
+            _ => return Ok(None),
+        }))
     }
-}
-
-/// The seed that was asked for, or else the first one of the scenario.
-fn seed(asked: Option<u64>, scenario: &Scenario, terminal: &Terminal) -> u64 {
-    let seeds = &scenario.seeds;
-    let first = if seeds.is_empty() { 0 } else { seeds.get(0) };
-    // The seeds of a scenario that names none begin with 0.
-    if asked.is_none() && first != 0 {
-        terminal.note(&format!("seed {first}, the first of {seeds}  (choose another with --seed)"));
-    }
-    asked.unwrap_or(first)
-}
-
-/// Refuses a point whose runs cannot be made again.
-fn repeatable(point: &Point) -> Result<(), Error> {
-    point.simulation.is_repeatable().then_some(()).ok_or_else(|| Error::Usage {
-        message: "this command repeats runs, and those in real time are not repeatable".into(),
-        next: "synod trace SCENARIO, for a new run".into(),
-    })
 }

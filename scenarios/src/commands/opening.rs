@@ -7,9 +7,9 @@ use std::fs;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
+use crate::arguments::SweepArgs;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
-use crate::cli::SweepArgs;
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::{self, PlanFile};
 use crate::runs::results::{self, ENGINE, Folder, HeldLock, Lock};

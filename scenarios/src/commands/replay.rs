@@ -6,10 +6,9 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::Trace;
 
+use crate::arguments::{Format, ReplayArgs};
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, painted};
-use crate::cli::flags::Flags;
-use crate::cli::{Format, ReplayArgs};
 use crate::debug::reproduce::TracedRun;
 use crate::findings::evaluate::{self, worst};
 use crate::load::point::Point;
@@ -37,19 +36,15 @@ const CANNOT_TELL: u8 = 125;
 /// # Errors
 /// When the trace or the folder cannot be read or does not apply to this build, or when stdout
 /// takes nothing.
-pub fn replay(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    replay_with(args, &Flags::default(), format, terminal)
-}
-
-pub(crate) fn replay_with(
+pub(crate) fn replay(
     args: &ReplayArgs,
-    flags: &Flags,
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
+    args.moved.apply()?;
     let result = match &args.diff {
         Some(other) => diff(&args.from_where, other, format, terminal),
-        None => again(args, flags, format, terminal),
+        None => again(args, format, terminal),
     };
     match result {
         // A revision that cannot do it is no revision that does it wrong.
@@ -86,22 +81,17 @@ struct ReplayReport {
     details: Json,
 }
 
-fn again(
-    args: &ReplayArgs,
-    flags: &Flags,
-    format: Format,
-    terminal: &mut Terminal,
-) -> Result<u8, Error> {
+fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     check(&args.view, format)?;
     let source = results::meant(&args.from_where);
     let rerun = match args.run {
         Some(run) => of_row(&source, run)?,
         None if !source.is_dir() => of_capsule(&source, terminal)?,
-        None if flags.only.is_empty() => return Err(rerun::which("replay", &source)),
-        None => of_row(&source, rerun::most_telling(&source, None, &flags.only)?)?,
+        None if args.selection.only.is_empty() => return Err(rerun::which("replay", &source)),
+        None => of_row(&source, rerun::most_telling(&source, None, &args.selection.only)?)?,
     };
-    selection::check_names(&flags.only, std::iter::once(&rerun.point))?;
-    let view = with_nodes(&args.view, &flags.nodes, &rerun.point)?;
+    selection::check_names(&args.selection.only, std::iter::once(&rerun.point))?;
+    let view = with_nodes(&args.view, &rerun.point)?;
     let code = if args.bisect { rerun.bisected() } else { rerun.code() };
     let shown = Shown { scenario: &rerun.scenario, point: &rerun.point, run: &rerun.run };
     // Where something else is written to stdout, what was found goes beside it.

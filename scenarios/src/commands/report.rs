@@ -6,9 +6,9 @@ use reports::plot::Asked;
 use serde_json::json;
 
 use super::{charts, figure};
+use crate::arguments::{Format, ReportArgs};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
-use crate::cli::{Format, ReportArgs};
 use crate::findings::caveat;
 use crate::output::listed_chart;
 use crate::runs::plan::Plan;
@@ -19,16 +19,13 @@ use crate::runs::results;
 ///
 /// # Errors
 /// When a table is missing or broken, or the folder takes nothing.
-pub fn report(args: &ReportArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    report_with(args, &[], format, terminal)
-}
-
-pub(crate) fn report_with(
+pub(crate) fn report(
     args: &ReportArgs,
-    only: &[String],
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
+    args.moved.apply()?;
+    let only = &args.selection.only;
     let mut dir = results::meant(&args.dir);
     let jobs = super::threads::jobs(None, terminal);
     if !only.is_empty() {

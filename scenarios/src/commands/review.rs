@@ -1,6 +1,6 @@
 //! `synod review`: the outage and the loss of each layout under each failure.
 //!
-//! A layout is an ordinary scenario with a point for each case, and that scenario is what `--save` writes. A cell of the
+//! A layout is an ordinary scenario with a point for each case, which is also what a saved review stands for. A cell of the
 //! grid is the worst run of its cases.
 
 mod layout;
@@ -17,16 +17,21 @@ mod slide;
 #[cfg(feature = "charts")]
 mod page;
 
+use std::path::{Path, PathBuf};
+
 use self::grid::{Grid, Row};
-pub(crate) use self::request::Request;
+use self::request::Request;
 use self::system::System;
+use super::Words;
+use crate::arguments::{Format, KeepArgs, OverArgs, ThreadArgs};
+use crate::base::edit::Edit;
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
-use crate::cli::{Format, SweepArgs};
 use crate::findings::status::Status;
 use crate::load::open::runs_for_rare_paths;
 use crate::runs::plan::Plan;
+use crate::short_form::Purpose;
 use crate::study::latency::LatencyAfter;
 use crate::study::run::Runner;
 
@@ -40,21 +45,88 @@ fn usage(message: String, next: &str) -> Error {
     Error::Usage { message, next: next.to_owned() }
 }
 
-pub(crate) fn review(
-    request: &Request,
-    args: &SweepArgs,
+#[derive(clap::Args)]
+#[command(mut_arg("save", |it| it.help("Keep the smallest layout that meets the limits, as a file for `test`")))]
+#[cfg_attr(feature = "charts", command(mut_arg("chart", |it| it.help("Draw the grid for a slide, e.g. review.png; also .svg and .pdf"))))]
+pub(crate) struct ReviewArgs {
+    /// A log or store, a system, or its configuration files; then its settings, the limits 'rto<30s', rpo=0 and
+    /// 'write<20ms', and layouts='east:3;east:2,west:2,third:witness'. failures=node,zone,region,cut chooses the
+    /// failures, and for=60s is the length of the cut.
+    #[arg(required = true, value_name = "SYSTEM")]
+    scenarios: Vec<String>,
+    /// Seeds of each case; default: 0..10, and more where outages vary widely.
+    #[arg(long)]
+    seeds: Option<Seeds>,
+    /// Set one key, e.g. network.loss=5%.
+    #[arg(long, value_name = "KEY=VALUE")]
+    set: Vec<Edit>,
+    #[command(flatten)]
+    threads: ThreadArgs,
+    /// Folder for the results.
+    #[arg(short, long, default_value = "results", value_name = "DIR")]
+    out: PathBuf,
+    /// Write no page.
+    #[arg(long)]
+    no_figures: bool,
+    /// Estimate the time from a few pilot runs; write nothing.
+    #[arg(long)]
+    dry_run: bool,
+    #[command(flatten)]
+    keep: KeepArgs,
+    /// The following are known once the words are read.
+    #[arg(skip)]
+    request: Option<Request>,
+    #[arg(skip)]
+    laid: OverArgs,
+    #[arg(skip)]
+    over: Vec<Edit>,
+}
+
+impl ReviewArgs {
+    /// Takes its own words. The others describe the system.
+    pub(super) fn words(&mut self) -> Result<Words<'_>, Error> {
+        self.request = Some(Request::take_from(&mut self.scenarios)?);
+        self.laid.set = std::mem::take(&mut self.set);
+        Ok(Words::new("review", Purpose::Sweep, &mut self.scenarios, &mut self.laid)
+            .with_axes(&mut self.over))
+    }
+
+    /// Also returns the request with its defaults, and the layouts.
+    fn system(&self) -> Result<(System<'_>, Request, Vec<layout::Layout>), Error> {
+        let (system, request) =
+            (System::read(self)?, self.request.as_ref().expect("the words were read"));
+        let layouts = request.layouts.clone().unwrap_or_else(|| system.usual_layouts());
+        let request = system.with_default_cut(request, &layouts[0])?;
+        Ok((system, request, layouts))
+    }
+}
+
+/// The scenario that a saved review stands for in this file.
+pub(crate) fn scenario(args: &ReviewArgs, file: &Path) -> Result<String, Error> {
+    let (system, request, layouts) = args.system()?;
+    let [layout] = &layouts[..] else {
+        let file = super::quoted(&file.to_string_lossy());
+        return Err(usage(
+            format!("{file} has several layouts, and so is no single scenario"),
+            &format!("synod review {file}"),
+        ));
+    };
+    let (design, _) = system.design(layout.clone(), &request, None)?;
+    super::save::scenario(file, (&args.scenarios, &design.edits), args.seeds.as_ref())
+}
+
+pub(super) fn review(
+    args: &ReviewArgs,
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
     if let Some(file) = &args.keep.save {
         super::save::require_free(file)?;
     }
-    let system = System::read(args)?;
-    let layouts = request.layouts.clone().unwrap_or_else(|| system.usual_layouts());
-    let request = &system.with_default_cut(request, &layouts[0])?;
+    let (system, ref request, layouts) = args.system()?;
 
     let (mut designs, mut scenarios) = (Vec::new(), Vec::new());
-    for layout in layouts {
+    for layout in layouts.iter().cloned() {
         let (design, scenario) =
             system.design(layout, request, designs.is_empty().then_some(&*terminal))?;
         designs.push(design);
@@ -99,10 +171,14 @@ pub(crate) fn review(
             return Ok(grid.rows.iter().map(Row::shown).fold(grid.status(), Status::max).code());
         };
         terminal.note(&format!("chosen   {}", chosen.layout.name));
-        super::save::save(
+        let layout =
+            layouts.iter().find(|it| it.name == chosen.layout.name).expect("it was reviewed");
+        let own = request.words.iter().cloned().chain([layout.word()]);
+        super::question::save(
             file,
-            (&args.scenarios, &chosen.overrides),
-            args.seeds.as_ref(),
+            "review",
+            &args.laid,
+            own.chain(args.seeds.iter().map(|it| format!("--seeds={it}"))),
             terminal,
         )?;
     }

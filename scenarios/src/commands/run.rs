@@ -6,11 +6,11 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::{Measure, Outcome};
 use sim_core::report::Block;
 
+use crate::arguments::{Format, RunArgs};
 use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::{Terminal, aligned, painted, wrapped};
-use crate::cli::{Format, RunArgs};
 use crate::findings::budget::Budget;
 use crate::findings::evaluate::{self, Answer, Evaluation, Found};
 use crate::findings::ignored;
@@ -33,10 +33,11 @@ use super::screen;
 ///
 /// # Errors
 /// When the scenario is wrong or stdout takes nothing.
-pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+pub(crate) fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    args.extra.apply(terminal);
     let laid = &args.scenario.over;
     let (mut scenario, point) =
-        super::one(&args.scenario.scenario, laid, Some(super::honoured::RUN), terminal)?;
+        super::one(&args.scenario.scenario, &laid.edits(), Some(super::honoured::RUN), terminal)?;
     let seed = super::seed(args.seed, &scenario, terminal);
     let outcome = crate::output::progress::run_one(&point, seed, terminal);
     let (checks, code) = alone(&scenario, &point, &outcome);
@@ -60,7 +61,7 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     let (mut budget, mut extra) =
         (Budget::of(terminal.extra_runs(), &plan, outcome.events), Checked::default());
     if let Some(budget) = &mut budget {
-        extra.ignored = pool(1)?.install(|| ignored::find(&plan, &[laid.overrides()], budget));
+        extra.ignored = pool(1)?.install(|| ignored::find(&plan, &[laid.edits()], budget));
     }
     let decided = decided(point, seed);
     if format == Format::Json {
@@ -107,7 +108,7 @@ pub fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Result<u8
     }
     terminal.exact(&format!(
         "next     {}",
-        crate::debug::reproduce::trace_command(scenario, point, &laid.overrides(), seed)
+        crate::debug::reproduce::trace_command(scenario, point, &laid.edits(), seed)
     ))?;
     Ok(code)
 }

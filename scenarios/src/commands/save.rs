@@ -8,6 +8,7 @@ use serde_json::{Map, Value as Json, json};
 use sim_core::settings::{Origin, Settings};
 
 use crate::base::document::{splice, take};
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::setting_names::{SHORT, first_step, short_setting};
@@ -19,11 +20,11 @@ use crate::load::curve;
 use crate::load::defaults::NEWEST;
 use crate::load::derived::Assumed;
 use crate::load::draft::compared::{COMPARED, LOAD};
-use crate::load::grid::{Axis, SIDES, axis_argument};
-use crate::load::layers::{apply_set, key_of};
+use crate::load::draft::scenario::apply_edit;
+use crate::load::grid::{Axis, SIDES, axis};
 use crate::load::point::{Point, at, entry, inline, plain, settings};
 use crate::load::program::seen_from;
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 use crate::load::variant::{SET, Variant};
 use crate::runs::resolved;
 use crate::systems;
@@ -31,10 +32,19 @@ use crate::systems;
 /// Writes the file, unless there is one of that name.
 pub(super) fn save(
     file: &Path,
-    (references, laid): (&[String], &Overrides),
+    (references, laid): (&[String], &Edits),
     seeds: Option<&Seeds>,
     terminal: &Terminal,
 ) -> Result<(), Error> {
+    write_new(file, &scenario(file, (references, laid), seeds)?, terminal)
+}
+
+/// The text that the file would have.
+pub(super) fn scenario(
+    file: &Path,
+    (references, laid): (&[String], &Edits),
+    seeds: Option<&Seeds>,
+) -> Result<String, Error> {
     let refuse = |message: String, next: &str| Error::Usage { message, next: next.to_owned() };
     if laid.profile.is_some() || references.iter().any(|it| it == "-") {
         return Err(refuse(
@@ -42,7 +52,7 @@ pub(super) fn save(
             "the same command without it",
         ));
     }
-    let (scenarios, _) = scenario::load(references, laid, Terminal::colours_errors())?;
+    let (scenarios, _) = scenario::open(references, laid, Terminal::colours_errors())?;
     let names: Option<Vec<&str>> =
         scenarios.iter().map(|it| it.shown.strip_prefix(PROTOCOL)).collect();
     let mut root = settings(&match (names.as_deref(), &scenarios[..]) {
@@ -61,20 +71,20 @@ pub(super) fn save(
     let (mut sources, mut wrong, mut added) = (Sources::default(), Vec::new(), Settings::empty());
     // A part of an inherited list can only be changed by writing all of it, with its axes.
     let first = &scenarios[0];
-    let sets_part = names.is_none() && laid.set.iter().any(|it| key_of(it).starts_with("fault["));
+    let sets_part = names.is_none() && laid.set.iter().any(|it| it.path().starts_with("fault["));
     let is_kept = |axis: &&Axis| {
         sets_part
             && axis.path.starts_with("fault[")
-            && laid.over.iter().all(|it| key_of(it) != axis.path)
+            && laid.over.iter().all(|it| it.path() != axis.path)
     };
     let kept: Vec<Axis> = first.axes.iter().filter(is_kept).cloned().collect();
     if sets_part && let Some(faults) = first.points[0].document().get("fault") {
         let _ = splice(&mut root, "fault", Origin(0), faults.clone());
     }
-    let is_written = |argument: &&String| sets_part && key_of(argument) == "append.fault";
+    let is_written = |argument: &&Edit| sets_part && argument.path() == "append.fault";
     for argument in laid.set.iter().filter(|argument| !is_written(argument)) {
-        let is_added = names.is_none() && key_of(argument).starts_with("append.");
-        apply_set(
+        let is_added = names.is_none() && argument.path().starts_with("append.");
+        apply_edit(
             if is_added { &mut added } else { &mut root },
             argument,
             &mut sources,
@@ -83,19 +93,24 @@ pub(super) fn save(
     }
     for (place, reference) in references.iter().enumerate() {
         let mut others = Map::new();
-        for argument in Variant::of(reference).iter().flat_map(Variant::arguments) {
-            let (path, value) = (key_of(&argument), argument.split_once('=').unwrap_or_default().1);
+        for argument in Variant::of(reference).iter().flat_map(Variant::edits) {
+            let (path, value) = (argument.path(), argument.value());
             match path.strip_prefix("protocol.") {
                 _ if references.len() == 1 => {
-                    apply_set(&mut root, &argument, &mut sources, &mut wrong);
+                    apply_edit(&mut root, &argument, &mut sources, &mut wrong);
                 }
                 Some(key) => {
-                    let own = format!("protocol[{place}].{key}={value}");
-                    apply_set(&mut root, &own, &mut sources, &mut wrong);
+                    let own = Edit::of_text(&format!("protocol[{place}].{key}"), value);
+                    apply_edit(&mut root, &own, &mut sources, &mut wrong);
                 }
                 None => {
                     let mut alone = Settings::empty();
-                    apply_set(&mut alone, &format!("value={value}"), &mut sources, &mut wrong);
+                    apply_edit(
+                        &mut alone,
+                        &Edit::of_text("value", value),
+                        &mut sources,
+                        &mut wrong,
+                    );
                     others.insert(short_setting(path).to_owned(), plain(&alone)["value"].take());
                 }
             }
@@ -134,12 +149,8 @@ pub(super) fn save(
         Some(&first.seeds).filter(|it| names.is_some() && **it != scenario::DEFAULT_SEEDS);
     seeds.or(derived).into_iter().for_each(|seeds| root["seeds"] = json!(seeds.to_string()));
     let mut text = text(&root);
-    for (place, axis) in laid
-        .over
-        .iter()
-        .filter_map(|it| axis_argument(it, &mut sources).ok())
-        .chain(kept)
-        .enumerate()
+    for (place, axis) in
+        laid.over.iter().filter_map(|it| axis(it, &mut sources).ok()).chain(kept).enumerate()
     {
         let key = toml_edit::Key::new(short_setting(&axis.path));
         let values = inline(&axis.values.iter().map(plain).collect());
@@ -151,13 +162,12 @@ pub(super) fn save(
     let is_new = sources.parse(source).is_ok_and(|it| crate::load::form::is_new(&it));
     let defaults = scenarios[0].points[0].defaults();
     let text = short((defaults < NEWEST || !is_new && names.is_some()).then_some(defaults));
-    let text = faithful(text, file, scenarios, (laid, seeds)).ok_or_else(|| {
+    faithful(text, file, scenarios, (laid, seeds)).ok_or_else(|| {
         refuse(
             "no single file can hold these curves".into(),
             "synod curve SCENARIO --save FILE, for each",
         )
-    })?;
-    write_new(file, &text, terminal)
+    })
 }
 
 fn exists(file: &Path) -> Error {
@@ -218,7 +228,7 @@ fn faithful(
     text: String,
     file: &Path,
     mut scenarios: Vec<Scenario>,
-    (overrides, seeds): (&Overrides, Option<&Seeds>),
+    (edits, seeds): (&Edits, Option<&Seeds>),
 ) -> Option<String> {
     let points: Vec<Point> = scenarios.iter_mut().flat_map(|it| it.points.drain(..)).collect();
     let is_same = |read: Scenario| {
@@ -231,9 +241,7 @@ fn faithful(
         return None;
     }
     let mut whole = resolved::file(&scenarios[0], &points, seeds.unwrap_or(&scenarios[0].seeds));
-    if let Some((_, sides)) =
-        overrides.set.iter().filter_map(|it| it.split_once('=')).rfind(|it| it.0 == SIDES)
-    {
+    if let Some(sides) = edits.set.iter().rfind(|edit| edit.path() == SIDES).map(Edit::value) {
         whole = whole.replacen("\n[sweep]\n", &format!("\n[sweep]\nsides = {sides}\n"), 1);
     }
     Some(crate::load::program::kept_in(file, &whole))

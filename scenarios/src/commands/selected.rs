@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 use super::conclude::{Finished, conclude};
 use super::gather::{SweepJob, gather};
 use super::threads::{hold, interruption};
+use crate::arguments::{EndingArgs, Format};
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, Volume, plural};
-use crate::cli::{EndingArgs, Format};
 use crate::load::scenario::selection;
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
@@ -37,10 +37,10 @@ pub(super) fn folder(
     // If this version made other runs of the same seeds, the report would not be about the stored ones.
     rerun::check(dir, rerun::most_telling(dir, None, only)?)?;
 
-    let mut overrides = stored.overrides;
-    overrides.set.retain(|argument| selection::names_in(argument).is_none());
-    overrides.set.push(selection::setting(only));
-    let mut recipe = PlanFile::of(&plan, overrides, None);
+    let mut edits = stored.edits();
+    edits.set.retain(|argument| selection::names_in(argument).is_none());
+    edits.set.push(selection::setting(only));
+    let mut recipe = PlanFile::of(&plan, (&edits).into(), None);
     recipe.add_engines(vec![ENGINE.to_owned()]);
     let folder = Folder::create(&dir.join(SELECTIONS), &results::folder_name(&plan), &recipe.id)?;
     let stopped = interruption();

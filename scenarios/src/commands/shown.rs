@@ -13,11 +13,11 @@ use sim_core::trace::{Step, Trace};
 use sim_core::workload::ClientsAt;
 
 use super::outcome::verdict_mark;
+use crate::arguments::{Export, Format, ViewArgs};
 use crate::base::diagnostic::{clean, did_you_mean};
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, painted};
 use crate::base::values::pretty;
-use crate::cli::{Export, Format, ViewArgs};
 use crate::debug::export::history::{Form, history};
 use crate::debug::export::past::causal_past;
 use crate::debug::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
@@ -29,12 +29,8 @@ use crate::team::names::Names;
 
 /// The view with the nodes that `--node` names. Refuses those that the run does not have. Clients on the network are
 /// nodes too, with the numbers after those of the cluster.
-pub(super) fn with_nodes(
-    view: &ViewArgs,
-    named: &[String],
-    point: &Point,
-) -> Result<ViewArgs, Error> {
-    let (mut view, names) = (view.clone(), point.names());
+pub(super) fn with_nodes(view: &ViewArgs, point: &Point) -> Result<ViewArgs, Error> {
+    let (named, mut view, names) = (&view.named_nodes, view.clone(), point.names());
     for name in named {
         let Some(node) = names.node(name).or_else(|| name.parse().ok()) else {
             let known: Vec<&str> = names.all().iter().map(String::as_str).collect();

@@ -5,13 +5,13 @@ use std::path::Path;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 
+use crate::arguments::{Format, ScenarioArgs, ShrinkArgs};
 use crate::base::error::Error;
 use crate::base::overwrite::{self, CommandScope};
 use crate::base::terminal::Terminal;
-use crate::cli::{Format, ScenarioArgs, ShrinkArgs};
 use crate::debug::shrink::{self, Case, Limit, Shrunk, Task, headline, regression_test, sentence};
 use crate::load::point::Point;
-use crate::load::scenario::{Scenario, selection};
+use crate::load::scenario::Scenario;
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results;
 use crate::runs::table::assumptions;
@@ -20,7 +20,12 @@ use crate::runs::table::assumptions;
 ///
 /// # Errors
 /// When the scenario is wrong, the run does not fail, or the file cannot be written.
-pub fn shrink(args: &ShrinkArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+pub(crate) fn shrink(
+    args: &ShrinkArgs,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    args.moved.apply()?;
     let _scope = CommandScope::begin();
     let Wanted { scenario, point, place, seed } = wanted(args, terminal)?;
     super::repeatable(&point)?;
@@ -91,9 +96,13 @@ struct Wanted {
 /// The run that is to be shrunk: of a scenario by its seed, or of a sweep by its number.
 fn wanted(args: &ShrinkArgs, terminal: &Terminal) -> Result<Wanted, Error> {
     let source = results::meant(Path::new(&args.scenario.scenario));
-    let settings = args.scenario.over.set.iter();
-    let only: Vec<String> = settings.filter_map(|it| selection::names_in(it)).flatten().collect();
-    let run = match source.join(results::MANIFEST).is_file() {
+    let is_stored = source.join(results::MANIFEST).is_file();
+    let only = if is_stored {
+        rerun::selected(&args.scenario.over.edits(), "shrink")?
+    } else {
+        Vec::new()
+    };
+    let run = match is_stored {
         true if args.run.is_none() && only.is_empty() => {
             return Err(rerun::which("shrink", &source));
         }
@@ -108,9 +117,9 @@ fn wanted(args: &ShrinkArgs, terminal: &Terminal) -> Result<Wanted, Error> {
             Ok(Wanted { scenario, point, place, seed })
         }
         None => {
-            let ScenarioArgs { scenario, over } = &args.scenario;
+            let ScenarioArgs { scenario, over, .. } = &args.scenario;
             let (scenario, point) =
-                super::one(scenario, over, Some(super::honoured::SHRINK), terminal)?;
+                super::one(scenario, &over.edits(), Some(super::honoured::SHRINK), terminal)?;
             let seed = super::seed(args.seed, &scenario, terminal);
             Ok(Wanted { scenario, point, place: 0, seed })
         }

@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
+use crate::arguments::{Format, SweepArgs};
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::terminal::{Terminal, plural};
-use crate::cli::{Format, SweepArgs};
 use crate::findings::evaluate::undecidable;
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 use crate::output::dry_run::Estimate;
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
@@ -27,7 +27,13 @@ use super::{curve, honoured};
 ///
 /// # Errors
 /// When the scenarios are wrong, or the results cannot be written.
-pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+pub(crate) fn sweep(
+    args: &SweepArgs,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    args.moved.apply()?;
+    args.extra.apply(terminal);
     let jobs = jobs(args.threads.jobs, terminal);
     let (mut plan, mut recipe, resumed) = pool(jobs)?.install(|| plan(args, terminal))?;
     super::machines::admit(&plan.points)?;
@@ -84,7 +90,7 @@ pub fn sweep(args: &SweepArgs, format: Format, terminal: &mut Terminal) -> Resul
                     super::report::write_file(file, (&plan, folder.dir()), jobs, terminal)
                 });
             drop(result);
-            let code = judged.with(recipe, plan).draw(args.ending, folder, terminal)?;
+            let code = judged.with(recipe, plan).finish(args.ending, folder, terminal)?;
             // The answer and its page do not depend on the chart.
             #[cfg(feature = "charts")]
             chart.transpose()?;
@@ -134,15 +140,11 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
     if let Some(dir) = &args.resume {
         return resumed(results::meant(dir));
     }
-    let mut overrides = Overrides {
-        set: args.laid.set.clone(),
-        over: args.over.clone(),
-        profile: args.laid.profile.clone(),
-    };
+    let mut edits = args.laid.edits_with(&args.over);
     if let Some(file) = &args.keep.save {
-        super::save::save(file, (&args.scenarios, &overrides), args.seeds.as_ref(), terminal)?;
+        super::save::save(file, (&args.scenarios, &edits), args.seeds.as_ref(), terminal)?;
     }
-    let (scenarios, _) = scenario::load(&args.scenarios, &overrides, Terminal::colours_errors())?;
+    let (scenarios, _) = scenario::open(&args.scenarios, &edits, Terminal::colours_errors())?;
     for scenario in &scenarios {
         super::announce(scenario, terminal);
         honoured::SWEEP.note_others(scenario, terminal);
@@ -151,12 +153,12 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
     let seeds = args.seeds.clone().or(quick);
     let mut plan = Plan::new(scenarios, seeds)?;
     if has_open_curves(&plan, args)? {
-        (plan, _) = curve::with_loads(&plan, &mut overrides, Some(&args.out), terminal)?;
+        (plan, _) = curve::with_loads(&plan, &mut edits, Some(&args.out), terminal)?;
     }
     // The usual share includes the first seed, and so every run of a curve.
     let is_unverified = plan.points[0].derived.curve.is_some() && Ok(args.verify) == "1%".parse();
     plan.verify = if is_unverified { "0%".parse().map_err(Error::Internal)? } else { args.verify };
-    let recipe = PlanFile::of(&plan, overrides, args.until_ci.clone());
+    let recipe = PlanFile::of(&plan, (&edits).into(), args.until_ci.clone());
     // All shards of a sweep make the same runs, so that they can be merged.
     let begun = args.share().and_then(|_| {
         let dirs = results::folders(&args.out, &results::folder_name(&plan));

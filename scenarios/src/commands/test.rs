@@ -7,18 +7,19 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::json;
 
+use crate::arguments::{Format, TestArgs};
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::sources::Sources;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::Terminal;
-use crate::cli::{Format, TestArgs};
 use crate::debug::export::mermaid;
 use crate::findings::evaluate::{Answer, worst};
 use crate::findings::status::Status;
 use crate::findings::sweep::forgiven;
 use crate::load::catalog;
-use crate::load::scenario::{self, Overrides, selection};
+use crate::load::scenario::{self, selection};
 use crate::output::dry_run::Estimate;
 use crate::output::progress;
 use crate::output::suite::{self, Suite, Tried, Wording, github, junit};
@@ -44,8 +45,11 @@ const SLOW_S: f64 = 2.0;
 /// # Errors
 /// When a scenario is wrong (then nothing is run), the paths and filters leave none, or a file
 /// cannot be written.
-pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let overrides = args.laid.overrides();
+pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
+    if args.dry_run {
+        return estimate(args, format, terminal);
+    }
+    let edits = args.laid.edits();
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
     let report = |error: &Error, terminal: &Terminal| {
         // A report of an earlier test would otherwise stay, and show a pass.
@@ -77,7 +81,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
     let mut single = None;
     for (study, details) in studies.iter().zip(details) {
         let plan = &study.plan;
-        let recipe = PlanFile::of(plan, details.overrides, None);
+        let recipe = PlanFile::of(plan, (&details.edits).into(), None);
         let sources = details.sources.as_ref().unwrap_or(&sources);
         let folder = args.out.as_ref();
         let folder = folder
@@ -155,7 +159,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         if plans.len() == 1 && !is_verbose || terminal.wants_markdown() {
             screen.assume(plans.iter().flat_map(|plan| &plan.points));
         }
-        screen.show(&again(args, &overrides, terminal), terminal)?;
+        screen.show(&again(args, &edits, terminal), terminal)?;
     }
     // What was found is told by now, whether or not a file takes it.
     let junit = args.junit.as_ref().map(|path| {
@@ -166,7 +170,7 @@ pub fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
         args.out
             .iter()
             .try_for_each(|out| terminal.exact(&format!("results  {}", out.display())))?;
-        next((&suites[..swept], &wordings), &plans, &overrides, terminal)?;
+        next((&suites[..swept], &wordings), &plans, &edits, terminal)?;
         if terminal.is_verbose() {
             terminal.line(&format!(
                 "{passed} passed, {failed} failed, {inconclusive} inconclusive  (exit {code})"
@@ -199,7 +203,7 @@ fn search_all(
     for (plan, details) in planned.iter().filter(|(plan, _)| machines::is_searched(plan)) {
         // A plan has taken the points of its scenario.
         let recorded = [plan.scenarios[0].recorded()];
-        let scenario = &scenario::restore(&recorded, &details.overrides, false)?[0];
+        let scenario = &scenario::reopen(&recorded, &details.edits, false)?.0[0];
         let searched = pool(jobs)?.install(|| machines::search(scenario, &options))?;
         match format {
             Format::Human => terminal.exact(&searched.text)?,
@@ -215,11 +219,7 @@ fn search_all(
 }
 
 /// Says what the runs of all scenarios would cost.
-pub(crate) fn estimate(
-    args: &TestArgs,
-    format: Format,
-    terminal: &mut Terminal,
-) -> Result<u8, Error> {
+fn estimate(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
     let (plans, _) = load_all(args, terminal)?;
 
@@ -238,7 +238,7 @@ pub(crate) fn estimate(
 /// What a scenario has beside its plan.
 struct Details {
     /// Those of the command line, with its profile and the peaks of its curves.
-    overrides: Overrides,
+    edits: Edits,
     /// Where its settings were written, if it was read again for its curves.
     sources: Option<Sources>,
     /// Why the search of a curve failed. Its first load is then run, which may show the cause.
@@ -247,9 +247,9 @@ struct Details {
 
 /// Reads all scenarios.
 fn load_all(args: &TestArgs, terminal: &Terminal) -> Result<(Vec<Plan>, Sources), Error> {
-    let (references, overrides) = (references(&args.paths, &args.filter)?, args.laid.overrides());
+    let (references, edits) = (references(&args.paths, &args.filter)?, args.laid.edits());
     let (scenarios, sources) =
-        scenario::load_suite(&references, &overrides, Terminal::colours_errors())?;
+        scenario::open_suite(&references, &edits, Terminal::colours_errors())?;
     let mut plans = Vec::new();
     for scenario in scenarios {
         scenario.notes.iter().for_each(|note| terminal.note(note));
@@ -268,15 +268,14 @@ fn plan_all(
     jobs: usize,
     terminal: &Terminal,
 ) -> Result<(Vec<(Plan, Details)>, Sources), Error> {
-    let ((plans, sources), overrides) = (load_all(args, terminal)?, args.laid.overrides());
+    let ((plans, sources), edits) = (load_all(args, terminal)?, args.laid.edits());
     let mut planned = Vec::new();
     for mut plan in plans {
-        let overrides =
-            Overrides { profile: plan.scenarios[0].profile.clone(), ..overrides.clone() };
-        let mut details = Details { overrides, sources: None, no_curve: None };
+        let edits = Edits { profile: plan.scenarios[0].profile.clone(), ..edits.clone() };
+        let mut details = Details { edits, sources: None, no_curve: None };
         if curve::is_wanted(&plan.points, terminal) {
             match pool(jobs)?
-                .install(|| curve::with_loads(&plan, &mut details.overrides, None, terminal))
+                .install(|| curve::with_loads(&plan, &mut details.edits, None, terminal))
             {
                 Ok((loads, sources)) => (plan, details.sources) = (loads, Some(sources)),
                 Err(Error::Usage { message, .. }) => {
@@ -295,10 +294,10 @@ fn plan_all(
 fn errors_by_file(args: &TestArgs, error: &Error) -> Vec<(String, Error)> {
     let references = references(&args.paths, &args.filter).unwrap_or_default();
     // A profile or a selected configuration may be in only one of the files.
-    let mut overrides = Overrides { profile: None, ..args.laid.overrides() };
-    overrides.set.retain(|set| selection::names_in(set).is_none());
+    let mut edits = Edits { profile: None, ..args.laid.edits() };
+    edits.set.retain(|set| selection::names_in(set).is_none());
     let error_of = |reference: &String| {
-        let loaded = scenario::load(std::slice::from_ref(reference), &overrides, false);
+        let loaded = scenario::open(std::slice::from_ref(reference), &edits, false);
         Some((reference.clone(), loaded.err().filter(|own| own.code() == error.code())?))
     };
     // Standard input cannot be read twice.
@@ -348,13 +347,13 @@ fn arguments_for(plan: &Plan, args: &TestArgs) -> Vec<String> {
 }
 
 /// The command that repeats a test.
-fn again(args: &TestArgs, overrides: &Overrides, terminal: &Terminal) -> String {
+fn again(args: &TestArgs, edits: &Edits, terminal: &Terminal) -> String {
     let mut words = vec![format!("{} test", crate::base::registry::program())];
     if let Some(plain) = terminal.plain_words() {
         words.push(plain.to_owned());
     } else {
         words.extend(args.paths.iter().map(|path| super::quoted(path)));
-        words.push(screen::typed(std::iter::empty(), overrides));
+        words.push(screen::typed(std::iter::empty(), edits));
     }
     words.extend(args.filter.iter().map(|filter| format!("--filter {}", super::quoted(filter))));
     words.extend(args.seeds.iter().map(|seeds| format!("--seeds {seeds}")));
@@ -477,7 +476,7 @@ fn one(
         crate::debug::reproduce::trace_command(
             &plan.scenarios[0],
             &plan.points[point],
-            &recipe.overrides,
+            &recipe.edits(),
             seed,
         )
     };
@@ -496,7 +495,7 @@ fn one(
 fn next(
     (suites, wordings): (&[Suite], &[Wording]),
     plans: &[&Plan],
-    overrides: &Overrides,
+    edits: &Edits,
     terminal: &mut Terminal,
 ) -> Result<(), Error> {
     let unmet = (0..suites.len()).filter(|at| suites[*at].answer() != Answer::Holds);
@@ -504,12 +503,11 @@ fn next(
     let plan = plans[worst.unwrap_or(0)];
     let name = super::quoted(&plan.scenarios[0].reference);
     // Other scenarios may have the profile, or some of the selected configurations.
-    let mut overrides =
-        Overrides { profile: plan.scenarios[0].profile.clone(), ..overrides.clone() };
-    for set in overrides.set.iter_mut().filter(|set| selection::names_in(set).is_some()) {
+    let mut edits = Edits { profile: plan.scenarios[0].profile.clone(), ..edits.clone() };
+    for set in edits.set.iter_mut().filter(|set| selection::names_in(set).is_some()) {
         *set = selection::setting(&selection::identities(plan.points.iter()));
     }
-    let words = screen::typed(std::iter::empty(), &overrides);
+    let words = screen::typed(std::iter::empty(), &edits);
     if plans.len() > 1 || terminal.is_verbose() {
         terminal.line("")?;
     }

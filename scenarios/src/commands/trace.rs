@@ -2,15 +2,14 @@
 
 use std::path::Path;
 
+use crate::arguments::{Format, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
-use crate::cli::flags::TraceFlags;
-use crate::cli::{Format, RunArgs, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::debug::export::record::{self as page, Page};
 use crate::debug::reproduce::{TracedRun, uncaught};
 use crate::debug::shrink::{expected_at, judged};
 use crate::load::point::Point;
-use crate::load::scenario::{Scenario, selection};
+use crate::load::scenario::Scenario;
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results;
 use crate::runs::run_file::{RunFile, text_of};
@@ -24,17 +23,12 @@ use super::shown::{Shown, with_nodes, write};
 /// # Errors
 /// When the scenario or the window is wrong, when the run takes its world down, or when stdout or
 /// the file takes nothing.
-pub fn trace(args: &TraceArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    trace_with(args, &TraceFlags::default(), &[], format, terminal)
-}
-
-pub(crate) fn trace_with(
+pub(crate) fn trace(
     args: &TraceArgs,
-    flags: &TraceFlags,
-    nodes: &[String],
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
+    args.moved.apply()?;
     check(&args.view, format)?;
     let Chosen { scenario, point, place, seed, again } = chosen(args, terminal)?;
     if args.record.is_some() && format == Format::Json {
@@ -46,21 +40,21 @@ pub(crate) fn trace_with(
     if let Some(file) = &args.record {
         return record(&scenario, &point, seed, file.as_deref(), terminal);
     }
-    let view = with_nodes(&args.view, nodes, &point)?;
+    let view = with_nodes(&args.view, &point)?;
+    let wants_chart = cfg_select! {
+        feature = "charts" => args.chart.is_some(),
+        _ => false,
+    };
     let wants_story =
         format == Format::Human && !(args.all || view.is_wanted() || terminal.is_verbose());
-    if wants_story
-        && point.simulation.programs().is_some()
-        && args.save.is_none()
-        && !flags.wants_chart()
-    {
+    if wants_story && point.simulation.programs().is_some() && args.save.is_none() && !wants_chart {
         let (outcome, trace) = uncaught(seed, || point.simulation.trace(seed))?;
         let (nodes, style) = (point.simulation.setup().nodes, machines::style(&point, "--all"));
         return terminal.exact(&story::of_run(&outcome, &trace.steps, nodes, &style)).map(|()| 0);
     }
     let run = TracedRun::of(&point, seed)?;
     #[cfg(feature = "charts")]
-    if let Some(file) = &flags.chart {
+    if let Some(file) = &args.chart {
         chart((&point, &run), &args.view, file)?;
         if format == Format::Json {
             let document = serde_json::json!({ "seed": seed, "chart": file.to_string_lossy() });
@@ -102,31 +96,37 @@ struct Chosen {
     again: String,
 }
 
+/// The last sweep with a failure, or else the last one.
+fn last_sweep(args: &TraceArgs, terminal: &Terminal) -> String {
+    // A number, a seed or a name was read off the screen of the last sweep.
+    let has_choice = args.number.or(args.seed).is_some() || !args.scenario.over.set.is_empty();
+    match crate::runs::last_failure::before_latest(Path::new("results")).filter(|_| !has_choice) {
+        Some(folder) => {
+            let folder = folder.to_string_lossy().into_owned();
+            let shown = crate::base::diagnostic::clean(&folder);
+            terminal.note(&format!("note: the last sweep has no failure, so this is from {shown}"));
+            folder
+        }
+        None => "results/latest".to_owned(),
+    }
+}
+
 /// Finds the run in a scenario or in a stored sweep.
 fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
-    let RunArgs { scenario: ScenarioArgs { scenario: name, over }, seed } = &args.run;
+    let (ScenarioArgs { scenario: name, over, .. }, seed) = (&args.scenario, &args.seed);
+    let name = &if name.is_empty() { last_sweep(args, terminal) } else { name.clone() };
     let folder = results::meant(Path::new(name));
     if !folder.join(results::MANIFEST).is_file() {
         if args.number.is_some() || name.ends_with("/latest") {
             let message = format!("there is no sweep in {}", super::quoted(name));
             return Err(Error::Usage { message, next: "synod trace SCENARIO --seed N".into() });
         }
-        let (scenario, point) = super::one(name, over, Some(honoured::TRACE), terminal)?;
+        let (scenario, point) = super::one(name, &over.edits(), Some(honoured::TRACE), terminal)?;
         let seed = super::seed(*seed, &scenario, terminal);
-        let again =
-            crate::debug::reproduce::trace_command(&scenario, &point, &over.overrides(), seed);
+        let again = crate::debug::reproduce::trace_command(&scenario, &point, &over.edits(), seed);
         return Ok(Chosen { scenario, point, place: 0, seed, again });
     }
-    let only: Vec<Option<Vec<String>>> =
-        over.set.iter().map(|it| selection::names_in(it)).collect();
-    if only.contains(&None) || over.profile.is_some() {
-        let message = "a stored run cannot be given other settings".to_owned();
-        return Err(Error::Usage {
-            message,
-            next: "synod trace SCENARIO --seed N, with them".into(),
-        });
-    }
-    let only: Vec<String> = only.into_iter().flatten().flatten().collect();
+    let only = rerun::selected(&over.edits(), "trace")?;
     let run = args.number.map_or_else(|| rerun::most_telling(&folder, *seed, &only), Ok)?;
     let Recorded { scenario, point, place, seed, .. } = rerun::find(&folder, run)?;
     super::machines::admit([&point])?;

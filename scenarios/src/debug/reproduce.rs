@@ -9,22 +9,22 @@ use sim_core::trace::{Link, Step, StepSink, Struck, Trace};
 
 use super::excerpt::Excerpt;
 use crate::base::diagnostic::quoted;
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::registry;
 use crate::base::values::{argument, inline, plain};
 use crate::load::curve::{CURVE, RATE, Search};
 use crate::load::derived::Timing;
 use crate::load::identity::identity;
-use crate::load::layers::key_of;
 use crate::load::point::Point;
+use crate::load::scenario::Scenario;
 use crate::load::scenario::selection::ONLY;
-use crate::load::scenario::{Overrides, Scenario};
 
 /// The command that shows one run of a sweep step by step.
 pub(crate) fn trace_command(
     scenario: &Scenario,
     point: &Point,
-    overrides: &Overrides,
+    edits: &Edits,
     seed: u64,
 ) -> String {
     let mut words = vec![format!("{} trace", registry::program()), quoted(&scenario.reference)];
@@ -34,12 +34,12 @@ pub(crate) fn trace_command(
     if has_protocols || point.is_listed() || document.at(ONLY).is_some() {
         words.push(format!("--only {}", quoted(&identity(point))));
     }
-    words.extend(overrides.profile.iter().map(|profile| format!("--profile {}", quoted(profile))));
+    words.extend(edits.profile.iter().map(|profile| format!("--profile {}", quoted(profile))));
 
     let is_of_curve = point.derived.curve.is_some() && point.param(RATE).is_some();
-    let is_replaced = |set: &&String| key_of(set) == ONLY || is_of_curve && key_of(set) == CURVE;
-    let kept = overrides.set.iter().filter(|set| !is_replaced(set));
-    words.extend(kept.map(|set| format!("--set {}", quoted(set))));
+    let is_replaced = |set: &&Edit| set.path() == ONLY || is_of_curve && set.path() == CURVE;
+    let kept = edits.set.iter().filter(|set| !is_replaced(set));
+    words.extend(kept.map(|set| format!("--set {}", quoted(&set.to_string()))));
     // Without a peak, a curve is the one load that follows, with the settings of all its loads.
     if is_of_curve && !point.is_listed() {
         let Search { lasts, stretch, .. } = Search::of(document.get(CURVE));

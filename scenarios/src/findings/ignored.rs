@@ -7,11 +7,11 @@ use sim_core::outcome::{Measure, Verdict};
 
 use super::budget::{Budget, cost, variant};
 use crate::base::diagnostic::{clean, clipped};
+use crate::base::edit::{Edit, Edits};
 use crate::base::terminal::SHOWN;
 use crate::base::values::at;
-use crate::load::layers::key_of;
 use crate::load::point::{Point, plain};
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 use crate::runs::plan::Plan;
 
 /// The beginnings of the paths of settings that are simulated. The others select, check or limit runs.
@@ -48,16 +48,16 @@ pub(crate) struct Ignored {
     pub(crate) is_derived: bool,
 }
 
-/// The settings that made no difference. `overrides` has those of each scenario of the plan.
-pub(crate) fn find(plan: &Plan, overrides: &[Overrides], budget: &mut Budget) -> Vec<Ignored> {
+/// The settings that made no difference. `edits` has those of each scenario of the plan.
+pub(crate) fn find(plan: &Plan, edits: &[Edits], budget: &mut Budget) -> Vec<Ignored> {
     // The seeds of recorded answers are different questions, of which a few say nothing about the others.
     let is_recorded = plan.points.iter().any(|point| point.answers.is_some());
     if is_recorded || plan.points.len() > SHOWN && !budget.is_lifted() {
         return Vec::new();
     }
-    let mut arguments: Vec<&String> = Vec::new();
-    for argument in overrides.iter().flat_map(|it| it.set.iter().chain(&it.over)) {
-        let path = key_of(argument);
+    let mut arguments: Vec<&Edit> = Vec::new();
+    for argument in edits.iter().flat_map(Edits::all) {
+        let path = argument.path();
         let is_simulated = SIMULATED.iter().any(|start| path.starts_with(start));
         if is_simulated && !SUBJECTS.contains(&path) && !arguments.contains(&argument) {
             arguments.push(argument);
@@ -69,21 +69,21 @@ pub(crate) fn find(plan: &Plan, overrides: &[Overrides], budget: &mut Budget) ->
         if budget.room(budget.usual) < 2 + 2 * DIGESTING {
             break;
         }
-        let Some(scenarios) = reload(plan, overrides, argument) else { continue };
+        let Some(scenarios) = reload(plan, edits, argument) else { continue };
         let Some(pairs) = pairs(plan, &scenarios) else { continue };
         // Without it the example's value would act, which says nothing of whether the setting matters.
         if pairs
             .iter()
             .flat_map(|(_, twin)| &twin.derived.inherited)
-            .any(|it| it.path == key_of(argument))
+            .any(|it| it.path == argument.path())
         {
             continue;
         }
         let runs = equal_runs(plan, &pairs, &mut firsts, budget);
-        if let (1.., Some((_, value))) = (runs, argument.split_once('=')) {
-            let key = crate::load::label::key(&plan.points[pairs[0].0], key_of(argument));
-            let setting = format!("{key}={}", clipped(&clean(value), 40));
-            let (path, twin) = (key_of(argument), pairs[0].1.resolved());
+        if runs > 0 {
+            let key = crate::load::label::key(&plan.points[pairs[0].0], argument.path());
+            let setting = format!("{key}={}", clipped(&clean(argument.value()), 40));
+            let (path, twin) = (argument.path(), pairs[0].1.resolved());
             let is_derived =
                 path.starts_with("protocol.") && at(&twin, path).is_none_or(|it| it.is_null());
             ignored.push(Ignored { setting, runs, is_derived });
@@ -93,16 +93,16 @@ pub(crate) fn find(plan: &Plan, overrides: &[Overrides], budget: &mut Budget) ->
 }
 
 /// The scenarios of a plan without one argument; `None` if they need it.
-fn reload(plan: &Plan, overrides: &[Overrides], argument: &str) -> Option<Vec<Scenario>> {
-    let read = |place: usize, timing: Option<String>| {
-        let mut overrides = overrides[place].clone();
-        overrides.set.retain(|it| it != argument);
-        overrides.over.retain(|it| it != argument);
-        overrides.set.extend(timing);
-        scenario::restore(&[plan.scenarios[place].recorded()], &overrides, false)
-            .map(|mut scenarios| scenarios.remove(0))
+fn reload(plan: &Plan, edits: &[Edits], argument: &Edit) -> Option<Vec<Scenario>> {
+    let read = |place: usize, timing: Option<Edit>| {
+        let mut edits = edits[place].clone();
+        edits.set.retain(|it| it != argument);
+        edits.over.retain(|it| it != argument);
+        edits.set.extend(timing);
+        scenario::reopen(&[plan.scenarios[place].recorded()], &edits, false)
+            .map(|(mut scenarios, _)| scenarios.remove(0))
     };
-    let all: Result<Vec<Scenario>, _> = (0..overrides.len()).map(|at| read(at, None)).collect();
+    let all: Result<Vec<Scenario>, _> = (0..edits.len()).map(|at| read(at, None)).collect();
     let mut scenarios = all.ok()?;
     scenario::share_timing(&mut scenarios, |place, _, timing| read(place, Some(timing))).ok()?;
     Some(scenarios)

@@ -1,18 +1,18 @@
-//! Translates plain arguments, such as `latency=1-5ms crash=leader for=2s`, into overrides of a scenario.
+//! Translates plain arguments, such as `latency=1-5ms crash=leader for=2s`, into edits of a scenario.
 //!
 //! The command line and `synod-test` both take these stages, in this order:
 //!
 //! 1. [`read`](Arguments::read) sorts each text into a setting, a fault, a key of a fault or an expectation.
 //! 2. [`normalise`](Arguments::normalise) finds full paths, converts units and adds the default keys of faults.
 //! 3. [`arm`](Arguments::arm) gives Byzantine nodes a strategy.
-//! 4. [`overrides`](Arguments::overrides) writes the result as arguments of `--set` and `--over`.
+//! 4. [`edits`](Arguments::edits) returns the result.
 
 pub(crate) mod baselines;
 pub(crate) mod units;
 mod values;
 mod limits;
 mod inherited;
-mod overrides;
+mod edits;
 
 use std::ops::Range;
 
@@ -22,10 +22,9 @@ pub(crate) use self::baselines::Baselines;
 pub(crate) use self::inherited::Inherited;
 use self::values::Values;
 use crate::base::diagnostic::clean;
+use crate::base::edit::Edits;
 use crate::base::error::Error;
-use crate::base::typed::{Group, Line};
 use crate::load::point::Point;
-use crate::load::scenario::Overrides;
 use crate::load::vocabulary::Vocabulary;
 use crate::load::word::{self, Word};
 pub(crate) use crate::team::liars::STRATEGY;
@@ -35,9 +34,9 @@ pub(crate) use crate::team::liars::STRATEGY;
 pub(crate) struct Arguments {
     /// Their meanings. A client that takes one out leaves [`Word::Unused`] in its place.
     pub(crate) words: Vec<Word>,
-    /// Where each of them stands in `typed`, so that an error can quote what the user wrote.
+    /// Where each of them stands in `line`, so that an error can quote what the user wrote.
     spans: Vec<Vec<Range<usize>>>,
-    pub(crate) typed: Line,
+    pub(crate) line: String,
     /// Where an argument does not mean exactly what was typed.
     pub(crate) notes: Vec<String>,
 }
@@ -72,12 +71,12 @@ impl Arguments {
 
     /// Adds a text to the line that errors quote.
     pub(crate) fn quote(&mut self, text: &str) -> Range<usize> {
-        if !self.typed.text.is_empty() {
-            self.typed.text.push(' ');
+        if !self.line.is_empty() {
+            self.line.push(' ');
         }
-        let start = self.typed.text.len();
-        self.typed.text += &clean(text);
-        start..self.typed.text.len()
+        let start = self.line.len();
+        self.line += &clean(text);
+        start..self.line.len()
     }
 
     /// Ends the reading. With only one fault, `at` and `for` belong to it wherever they stand.
@@ -92,7 +91,7 @@ impl Arguments {
     /// Adds a word that the line implies as a whole.
     pub(crate) fn imply(&mut self, word: Word) {
         self.words.push(word);
-        self.spans.push(std::iter::once(0..self.typed.text.len()).collect());
+        self.spans.push(std::iter::once(0..self.line.len()).collect());
     }
 
     /// The value of the first setting of this path.
@@ -107,10 +106,8 @@ impl Arguments {
         self.expand_flags(subject);
         assert_eq!(self.words.len(), self.spans.len(), "each word can be quoted");
 
-        let texts = self
-            .spans
-            .iter()
-            .map(|it| it.first().map_or("", |span| &self.typed.text[span.clone()]));
+        let texts =
+            self.spans.iter().map(|it| it.first().map_or("", |span| &self.line[span.clone()]));
         limits::refuse_harmless(&self.words, &Vec::from_iter(texts))?;
         let limit = limits::longest(&self.words, subject.first);
 
@@ -118,7 +115,7 @@ impl Arguments {
         let mut clashes = Vec::new();
         for (word, spans) in self.words.iter_mut().zip(&self.spans) {
             // A short name may also be a key of the protocol. A whole path has one meaning.
-            let text = spans.first().map_or("", |span| &self.typed.text[span.clone()]);
+            let text = spans.first().map_or("", |span| &self.line[span.clone()]);
             let is_short = !text.split('=').next().is_some_and(|key| key.contains('.'));
 
             let lacks_length = word.lacks("for");
@@ -185,15 +182,11 @@ impl Arguments {
         }
     }
 
-    pub(crate) fn overrides(&mut self, inherited: &mut Inherited<'_>) -> Result<Overrides, Error> {
+    pub(crate) fn edits(&self, inherited: &mut Inherited<'_>) -> Result<Edits, Error> {
         let mut all = Vec::new();
         for (word, spans) in self.words.iter().zip(&self.spans) {
-            let parts = word.written_out()?;
-            for generated in parts.iter().flat_map(Word::generated) {
-                self.typed.groups.push(Group { words: spans.clone(), generated });
-            }
-            all.extend(parts);
+            all.extend(word.written_out()?.into_iter().map(|part| (part, &spans[..])));
         }
-        Ok(overrides::of(&all, inherited))
+        Ok(edits::of(&all, inherited))
     }
 }

@@ -7,7 +7,7 @@
 use std::fs;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
+use std::sync::{LazyLock, OnceLock};
 
 use include_dir::{Dir, include_dir};
 use sim_core::settings::Origin;
@@ -294,9 +294,22 @@ fn file(path: &Path) -> Result<Found, Error> {
         {
             return server_files(&[path.to_owned()]);
         }
-        bytes
+        match EXPANSION.get().filter(|_| is_question(&crate::base::text_file::text(&bytes))) {
+            Some(expand) => expand(path)?.into_bytes(),
+            None => bytes,
+        }
     };
     text(shown, stem, bytes, Some(path.parent().unwrap_or(Path::new("")).to_owned()))
+}
+
+/// Returns the scenario that the saved question in a file stands for.
+type Expansion = fn(&Path) -> Result<String, Error>;
+
+/// Only the commands know that, so the command line provides it.
+pub(crate) static EXPANSION: OnceLock<Expansion> = OnceLock::new();
+
+pub(crate) fn is_question(text: &str) -> bool {
+    text.lines().any(|line| line.split('#').next().is_some_and(|it| it.trim() == "[question]"))
 }
 
 /// A server's own files, which are read together.

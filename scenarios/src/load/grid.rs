@@ -8,7 +8,7 @@ use std::ops::Range;
 use sim_core::settings::{Origin, Settings, Value};
 
 use crate::base::diagnostic::Diagnostic;
-use crate::base::setting_names::stored;
+use crate::base::edit::Edit;
 use crate::base::sources::Sources;
 
 /// A path into the scenario and the values that it takes.
@@ -85,7 +85,11 @@ fn empty(path: &str, origin: Origin) -> Diagnostic {
 /// # Errors
 /// What is wrong with it, at its place.
 pub fn axis_argument(argument: &str, sources: &mut Sources) -> Result<Axis, Vec<Diagnostic>> {
-    let source = sources.add("--over", argument);
+    axis(&argument.into(), sources)
+}
+
+pub(crate) fn axis(edit: &Edit, sources: &mut Sources) -> Result<Axis, Vec<Diagnostic>> {
+    let (source, argument) = (sources.add_edit("--over", edit), &edit.to_string());
     let whole = sources.place(source, 0..argument.len());
     let Some((path, _)) = argument.split_once('=') else {
         return Err(vec![
@@ -112,7 +116,7 @@ pub fn axis_argument(argument: &str, sources: &mut Sources) -> Result<Axis, Vec<
     if values.is_empty() {
         return Err(vec![empty(path.trim(), whole)]);
     }
-    Ok(Axis { path: stored(path.trim()).to_owned(), origin, values })
+    Ok(Axis { path: edit.path().to_owned(), origin, values })
 }
 
 /// Whether this is `lo..hi` of plain numbers or per cents, which no setting takes for a value.

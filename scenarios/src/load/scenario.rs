@@ -18,6 +18,7 @@ use sim_core::settings::Settings;
 
 use crate::base::diagnostic::{Diagnostic, draw};
 use crate::base::document::{items, table, take, text_of};
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::sources::Sources;
@@ -29,12 +30,12 @@ use crate::load::curve;
 use crate::load::defaults::edition;
 use crate::load::derived::Timing;
 use crate::load::draft::example::{ADAPT, TEMPLATE};
-use crate::load::draft::scenario::{Context, prepare};
+use crate::load::draft::scenario::{Context, apply_edit, prepare};
 use crate::load::dropped::Dropped;
 use crate::load::exclude;
 use crate::load::expect::{self, Expectation};
 use crate::load::grid::{self, Axis};
-use crate::load::layers::{Chain, LayerError, apply_set, extended, key_of};
+use crate::load::layers::{Chain, LayerError, extended};
 use crate::load::open::runs_for_rare_paths;
 use crate::load::panels;
 use crate::load::point::{self, Point, plain};
@@ -60,6 +61,20 @@ pub struct Overrides {
     pub over: Vec<String>,
     /// `--profile`.
     pub profile: Option<String>,
+}
+
+impl From<&Overrides> for Edits {
+    fn from(Overrides { set, over, profile }: &Overrides) -> Self {
+        let [set, over] = [set, over].map(|all| all.iter().map(|it| it.as_str().into()).collect());
+        Self { set, over, profile: profile.clone(), line: None }
+    }
+}
+
+impl From<&Edits> for Overrides {
+    fn from(Edits { set, over, profile, .. }: &Edits) -> Self {
+        let [set, over] = [set, over].map(|all| all.iter().map(Edit::to_string).collect());
+        Self { set, over, profile: profile.clone() }
+    }
 }
 
 /// One scenario, ready to run.
@@ -137,6 +152,8 @@ fn asks_for_rare_paths(root: &Settings, points: &[Point]) -> bool {
 /// The profile that stands for a tenth of the seeds, where a scenario has none of its name.
 const QUICK: &str = "ci";
 
+type Loaded = (Vec<Scenario>, Sources);
+
 /// Reads scenarios, with all that they say of where things were written.
 ///
 /// # Errors
@@ -146,19 +163,19 @@ pub fn load(
     overrides: &Overrides,
     coloured: bool,
 ) -> Result<(Vec<Scenario>, Sources), Error> {
+    open(references, &overrides.into(), coloured)
+}
+
+pub(crate) fn open(references: &[String], edits: &Edits, coloured: bool) -> Result<Loaded, Error> {
     let references = references.iter().map(|reference| (&**reference, Files::Found));
-    load_with(references, overrides, Profiles::Everywhere, coloured)
+    load_with(references, edits, Profiles::Everywhere, coloured)
 }
 
 /// Reads a scenario only to see what it is, before the arguments that may complete it are understood.
-pub(crate) fn probe(
-    reference: &str,
-    overrides: &Overrides,
-    coloured: bool,
-) -> Result<Scenario, Error> {
+pub(crate) fn probe(reference: &str, edits: &Edits, coloured: bool) -> Result<Scenario, Error> {
     let (mut all, _) = load_with(
         std::iter::once((reference, Files::Probed)),
-        overrides,
+        edits,
         Profiles::Everywhere,
         coloured,
     )?;
@@ -175,15 +192,19 @@ pub fn load_suite(
     overrides: &Overrides,
     coloured: bool,
 ) -> Result<(Vec<Scenario>, Sources), Error> {
+    open_suite(references, &overrides.into(), coloured)
+}
+
+pub(crate) fn open_suite(
+    references: &[String],
+    edits: &Edits,
+    coloured: bool,
+) -> Result<Loaded, Error> {
     let plain = references.iter().map(|reference| (&**reference, Files::Found));
-    let found = load_with(plain, overrides, Profiles::WhereTheyAre, coloured)?;
+    let found = load_with(plain, edits, Profiles::WhereTheyAre, coloured)?;
     let lacking = found.0.iter().all(|scenario| scenario.profile.is_none());
     // The error of a single scenario says which profiles it has instead.
-    if lacking && overrides.profile.is_some() {
-        load(references, overrides, coloured)
-    } else {
-        Ok(found)
-    }
+    if lacking && edits.profile.is_some() { open(references, edits, coloured) } else { Ok(found) }
 }
 
 /// What is made of a scenario without the profile that is wanted.
@@ -223,30 +244,30 @@ pub fn restore(
     overrides: &Overrides,
     coloured: bool,
 ) -> Result<Vec<Scenario>, Error> {
-    restore_with_sources(recorded, overrides, coloured).map(|(scenarios, _)| scenarios)
+    reopen(recorded, &overrides.into(), coloured).map(|(scenarios, _)| scenarios)
 }
 
 /// The same, with where their settings were written.
-pub(crate) fn restore_with_sources(
+pub(crate) fn reopen(
     recorded: &[Recorded],
-    overrides: &Overrides,
+    edits: &Edits,
     coloured: bool,
-) -> Result<(Vec<Scenario>, Sources), Error> {
+) -> Result<Loaded, Error> {
     let references =
         recorded.iter().map(|recorded| (&*recorded.reference, Files::Kept(&recorded.files)));
-    load_with(references, overrides, Profiles::Everywhere, coloured)
+    load_with(references, edits, Profiles::Everywhere, coloured)
 }
 
 fn load_with<'a>(
     references: impl Iterator<Item = (&'a str, Files<'a>)>,
-    overrides: &Overrides,
+    edits: &Edits,
     profiles: Profiles,
     coloured: bool,
-) -> Result<(Vec<Scenario>, Sources), Error> {
+) -> Result<Loaded, Error> {
     let mut sources = Sources::default();
     let (mut scenarios, mut errors) = (Vec::new(), Vec::new());
     for (reference, kept) in references {
-        match read(reference, kept, overrides, profiles, &mut sources) {
+        match read(reference, kept, edits, profiles, &mut sources) {
             Ok(scenario) => scenarios.push(scenario),
             Err(LayerError::Error(error)) => return Err(error),
             Err(LayerError::Wrong(mistakes)) => {
@@ -265,16 +286,10 @@ fn load_with<'a>(
     // The scenarios of a suite have nothing to do with each other.
     let together = if profiles == Profiles::WhereTheyAre { 1 } else { scenarios.len().max(1) };
     for group in scenarios.chunks_mut(together) {
-        let again = |_, scenario: &Scenario, timing: String| {
-            let mut overrides = overrides.clone();
-            overrides.set.push(timing);
-            read(
-                &scenario.reference,
-                Files::Kept(&scenario.files),
-                &overrides,
-                profiles,
-                &mut sources,
-            )
+        let again = |_, scenario: &Scenario, timing: Edit| {
+            let mut edits = edits.clone();
+            edits.set.push(timing);
+            read(&scenario.reference, Files::Kept(&scenario.files), &edits, profiles, &mut sources)
         };
         share_timing(group, again).map_err(|error| match error {
             LayerError::Error(error) => error,
@@ -286,10 +301,10 @@ fn load_with<'a>(
 }
 
 /// Gives all points the times that the slowest of them needs, and one pacing of leaders. `again` reads the scenario of a
-/// place with one more `--set`.
+/// place with one more edit.
 pub(crate) fn share_timing<E>(
     scenarios: &mut [Scenario],
-    mut again: impl FnMut(usize, &Scenario, String) -> Result<Scenario, E>,
+    mut again: impl FnMut(usize, &Scenario, Edit) -> Result<Scenario, E>,
 ) -> Result<(), E> {
     let points = scenarios.iter().flat_map(|scenario| &scenario.points);
     let paced =
@@ -317,7 +332,7 @@ pub(crate) fn share_timing<E>(
         shared.only_writes |= only_writes;
         for (place, scenario) in scenarios.iter_mut().enumerate() {
             if scenario.points.iter().any(|it| it.derived.timing.is_some_and(|own| own != shared)) {
-                let timing = format!("{}={}", Timing::KEY, point::inline(&json!(shared)));
+                let timing = Edit::new(Timing::KEY, &json!(shared));
                 *scenario = again(place, scenario, timing)?;
             }
         }
@@ -353,7 +368,7 @@ enum Files<'a> {
 fn read(
     reference: &str,
     kept: Files<'_>,
-    overrides: &Overrides,
+    edits: &Edits,
     profiles: Profiles,
     sources: &mut Sources,
 ) -> Result<Scenario, LayerError> {
@@ -379,22 +394,23 @@ fn read(
         Ok(found)
     };
     let variant = Variant::of(reference);
-    let mut overrides = overrides.clone();
+    let mut edits = edits.clone();
     if let Some(variant) = &variant {
-        let own = variant.arguments();
-        overrides.over.retain(|axis| own.iter().all(|it| key_of(it) != key_of(axis)));
-        overrides.set.extend(own);
+        let own = variant.edits();
+        edits.over.retain(|axis| own.iter().all(|it| it.path() != axis.path()));
+        edits.set.extend(own);
     }
     let found = find(reference, None)?;
     let (shown, stem) = (found.shown.clone(), found.stem.clone());
     let mut chain = Chain::default();
     // Data files are read before the settings with which a stored sweep names its corrections.
-    let corrections = overrides.set.iter().rev().find_map(|it| it.strip_prefix("corrections="));
-    sources.reads_as_stored = corrections.is_some_and(|it| !it.contains("whole-files"));
+    let corrections = edits.set.iter().rfind(|edit| edit.path() == "corrections");
+    sources.reads_as_stored = corrections.is_some_and(|edit| !edit.value().contains("whole-files"));
+    sources.line.clone_from(&edits.line);
     let folder = found.folder.clone();
     let root = extended(found, sources, &mut chain, &mut find)?;
     let has_profile = |name: &str| root.get("profile").is_some_and(|all| all.get(name).is_some());
-    let (profile, is_quick) = match overrides.profile.as_deref() {
+    let (profile, is_quick) = match edits.profile.as_deref() {
         Some(QUICK) if !has_profile(QUICK) => (Some(QUICK), true),
         Some(name) if profiles == Profiles::WhereTheyAre && !has_profile(name) => (None, false),
         profile => (profile, false),
@@ -402,7 +418,7 @@ fn read(
     let mut dropped = Vec::new();
     let context = Context {
         profile: if is_quick { None } else { profile },
-        set: &overrides.set,
+        set: &edits.set,
         folder: folder.as_deref(),
         is_of_protocol: chain.files.last().is_some_and(|file| file.starts_with(catalog::PROTOCOL)),
         sources,
@@ -423,7 +439,7 @@ fn read(
     let (mut axes, exclusions, seeds) = sweep(&root, &mut errors);
     let draws = draws(&root, &mut errors);
     if edition(&root).is_none_or(|edition| edition >= Edition::V4) {
-        add_to_fault_axis(&mut axes, &overrides.set, sources);
+        add_to_fault_axis(&mut axes, &edits.set, sources);
     }
     axes.splice(0..0, protocol_axis(&root, &mut errors));
     // Who sets a key means that value, even where the file sweeps over it.
@@ -436,8 +452,8 @@ fn read(
             || (path == TEAM && ["protocol.nodes", grid::TOLERATES].contains(&axis.path.as_str()))
     };
     let is_fixed = |axis: &Axis| {
-        let mut set = overrides.set.iter().filter(|it| !it.contains(form::EACH_REGION));
-        set.any(|argument| decides(key_of(argument), axis))
+        let mut set = edits.set.iter().filter(|it| !it.value().contains(form::EACH_REGION));
+        set.any(|edit| decides(edit.path(), axis))
     };
     let mut fixed: Vec<String> =
         axes.iter().filter(|axis| is_fixed(axis)).map(|axis| axis.path.clone()).collect();
@@ -454,8 +470,8 @@ fn read(
             }
         }
     }
-    for argument in &overrides.over {
-        match grid::axis_argument(argument, sources) {
+    for edit in &edits.over {
+        match grid::axis(edit, sources) {
             Ok(mut axis) => {
                 for value in &mut axis.values {
                     spelling.apply(&axis.path, value);
@@ -522,10 +538,8 @@ fn read(
     // What speaks of points that could not be built is not wrong for that.
     let lacks_points = errors.len() > known;
     // The command line may choose among the values that are spoken of.
-    let is_whole = profile.is_none()
-        && overrides.set.is_empty()
-        && overrides.over.is_empty()
-        && fixed.is_empty();
+    let is_whole =
+        profile.is_none() && edits.set.is_empty() && edits.over.is_empty() && fixed.is_empty();
     if is_whole && errors.is_empty() {
         let idle = exclusions.iter().zip(&counts).filter(|(_, count)| **count == 0);
         errors.extend(idle.map(|(exclusion, _)| exclusion.without_effect()));
@@ -573,7 +587,7 @@ fn read(
     // Where a swept setting was given another value, what is expected of the others is void.
     let mut void: Vec<Expectation> =
         expectations.extract_if(.., |it| it.points.is_empty()).collect();
-    if overrides.set.is_empty() && overrides.over.is_empty() {
+    if edits.set.is_empty() && edits.over.is_empty() {
         // The scenario or its profile chose these rows itself.
         void.clear();
     }
@@ -627,14 +641,14 @@ fn read(
 }
 
 /// Adds the faults that the command line appends to each list of an axis over `fault`, which would replace them.
-fn add_to_fault_axis(axes: &mut [Axis], set: &[String], sources: &mut Sources) {
+fn add_to_fault_axis(axes: &mut [Axis], set: &[Edit], sources: &mut Sources) {
     let lists =
         axes.iter_mut().filter(|axis| axis.path == "fault").flat_map(|axis| &mut axis.values);
     for list in lists {
         let mut root = table(list.origin, [("fault", list.clone())]);
-        for argument in set.iter().filter(|argument| key_of(argument) == "append.fault") {
+        for edit in set.iter().filter(|edit| edit.path() == "append.fault") {
             // Its errors were reported when it was applied to the scenario.
-            apply_set(&mut root, argument, sources, &mut Vec::new());
+            apply_edit(&mut root, edit, sources, &mut Vec::new());
         }
         if let Some(field) = take(&mut root, "fault") {
             *list = field.settings;

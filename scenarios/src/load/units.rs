@@ -4,7 +4,6 @@ use sim_core::settings::{Field, Origin, Settings, Value};
 
 use crate::base::document::items;
 use crate::base::sources::Sources;
-use crate::base::typed;
 use crate::load::grid::Axis;
 use crate::load::variant::SET;
 
@@ -72,6 +71,5 @@ pub(crate) fn notes(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec<St
 /// The key at a place, as it stands in its file or was typed on the command line.
 fn written_key(origin: Origin, sources: &Sources) -> Option<&str> {
     let (source, span) = sources.find(origin)?;
-    let typed = source.name.starts_with("--").then(|| typed::quote(&source.text, span.clone()));
-    typed.flatten().and_then(|quote| quote.key).or(source.text.get(span))
+    sources.quote(origin).and_then(|quote| quote.key).or(source.text.get(span))
 }

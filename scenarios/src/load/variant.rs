@@ -11,9 +11,10 @@ use sim_core::time::Duration;
 
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{entry_mut, merge, splice, take, text_of};
+use crate::base::edit::Edit;
 use crate::base::registry;
 use crate::base::setting_names::{first_step, path_in_file, stored};
-use crate::base::values::{inline, settings};
+use crate::base::values::settings;
 use crate::load::defaults::schemas;
 use crate::load::flags;
 use crate::load::identity::RESOLVED_FROM;
@@ -60,13 +61,12 @@ impl<'a> Variant<'a> {
         label
     }
 
-    /// Its settings as arguments of `--set`.
-    pub(crate) fn arguments(&self) -> Vec<String> {
-        let mut arguments = vec![format!("protocol.{LABEL}={}", inline(&json!(self.label())))];
+    pub(crate) fn edits(&self) -> Vec<Edit> {
+        let mut edits = vec![Edit::new(&format!("protocol.{LABEL}"), &json!(self.label()))];
         for (key, value) in self.settings.iter().filter(|(key, _)| *key != LABEL) {
-            arguments.push(format!("{}={value}", self.path(key, value)));
+            edits.push(Edit::of_text(&self.path(key, value), value));
         }
-        arguments
+        edits
     }
 
     /// The system whose preset it has.
@@ -178,7 +178,7 @@ mod tests {
         #[test]
         fn a_label_stays_text(label in "[^:]{0,12}", batch in 1..999) {
             let word = format!("raft:batch={batch}:label={label}:sync=0ms");
-            let arguments = Variant::of(&word).unwrap().arguments();
+            let arguments = Vec::from_iter(Variant::of(&word).unwrap().edits().iter().map(Edit::to_string));
             let read: serde_json::Value = toml::from_str(&arguments[0]).unwrap();
             prop_assert_eq!(&read["protocol"][LABEL], &json!(label));
             prop_assert_eq!(&arguments[1..], [format!("protocol.batch={batch}"), "sync=0ms".to_owned()]);

@@ -11,7 +11,6 @@ use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::registry::{self, services};
 use crate::base::setting_names::{first_step, short_setting, stored};
-use crate::base::typed::Generated;
 use crate::formats::answers::LISTS;
 use crate::load::flags;
 use crate::load::form::{LIE, TIMES, is_fault_key, kind, main_key};
@@ -417,23 +416,6 @@ impl Word {
             Self::Fault { keys, varied: Vec::new() }
         };
         Ok([(one, other), (other, one)].map(direction).into())
-    }
-
-    /// What the arguments of `--set` and `--over` have of a word that was written out.
-    pub(crate) fn generated(&self) -> Vec<Generated> {
-        match self {
-            Self::Setting { path, .. } => vec![Generated::Path(path.clone())],
-            Self::Key { .. } | Self::Unused => Vec::new(),
-            Self::Expectation { name, phrase } => {
-                vec![Generated::Table(inline(&json!({ name: phrase })))]
-            }
-            Self::Fault { keys, varied } => {
-                let axes = varied
-                    .iter()
-                    .map(|(key, values)| Generated::Ending(format!("].{key}={values}")));
-                axes.chain([Generated::Table(inline(&json!(keys)))]).collect()
-            }
-        }
     }
 
     /// Whether it is a fault with this key.

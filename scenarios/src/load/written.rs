@@ -10,13 +10,13 @@ use sim_core::settings::{Settings, Value};
 
 use crate::base::diagnostic::draw;
 use crate::base::document::items;
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
-use crate::base::values::{inline, plain};
+use crate::base::values::plain;
 use crate::load::draft::scenario::{Context, prepare};
 use crate::load::layers::{Chain, LayerError, extended};
-use crate::load::scenario::Overrides;
 use crate::load::variant::Variant;
 use crate::load::{catalog, mechanism};
 use crate::team::TEAM;
@@ -49,9 +49,9 @@ pub(crate) struct Written {
 
 impl Written {
     /// Wrong values are left to the loader, which reports them with all others.
-    pub(crate) fn read(reference: &str, overrides: &Overrides) -> Result<Self, Error> {
+    pub(crate) fn read(reference: &str, edits: &Edits) -> Result<Self, Error> {
         let mut sources = Sources::default();
-        match merged(reference, overrides, &mut sources) {
+        match merged(reference, edits, &mut sources) {
             Ok(root) => Ok(Self { root, sources }),
             Err(LayerError::Error(error)) => Err(error),
             Err(LayerError::Wrong(errors)) => {
@@ -104,39 +104,32 @@ impl Written {
         }
     }
 
-    /// Adds the defaults that the user left open to `overrides`, so that `--save` writes them too. Returns their words.
-    pub(crate) fn complete(
-        &self,
-        overrides: &mut Overrides,
-        defaults: Vec<CommandDefault>,
-    ) -> Vec<String> {
+    /// Adds the defaults that the user left open to `edits`, so that `--save` writes them too. Returns their words.
+    pub(crate) fn complete(&self, edits: &mut Edits, defaults: Vec<CommandDefault>) -> Vec<String> {
         let mut assumed = Vec::new();
         for CommandDefault { path, value, words, alternatives } in defaults {
             if self.has(path) || alternatives.iter().any(|other| self.has(other)) {
                 continue;
             }
-            overrides.set.push(format!("{path}={}", inline(&value)));
+            edits.add(path, &value);
             assumed.extend((!words.is_empty()).then(|| words.to_owned()));
         }
         assumed
     }
 }
 
-fn merged(
-    reference: &str,
-    overrides: &Overrides,
-    sources: &mut Sources,
-) -> Result<Settings, LayerError> {
+fn merged(reference: &str, edits: &Edits, sources: &mut Sources) -> Result<Settings, LayerError> {
     let mut find = |reference: &str, beside: Option<&Path>| catalog::find(reference, beside);
     let found = find(reference, None)?;
     let (folder, mut chain) = (found.folder.clone(), Chain::default());
     let root = extended(found, sources, &mut chain, &mut find)?;
 
-    let mut set = overrides.set.clone();
-    set.extend(Variant::of(reference).iter().flat_map(Variant::arguments));
+    sources.line.clone_from(&edits.line);
+    let mut set = edits.set.clone();
+    set.extend(Variant::of(reference).iter().flat_map(Variant::edits));
     let has_profile = |name: &&str| root.get("profile").is_some_and(|all| all.get(name).is_some());
     let context = Context {
-        profile: overrides.profile.as_deref().filter(has_profile),
+        profile: edits.profile.as_deref().filter(has_profile),
         set: &set,
         folder: folder.as_deref(),
         is_of_protocol: false,
@@ -155,16 +148,13 @@ mod tests {
 
     /// The arguments that a default of `network.latency` and one of `workload.thinking` add to these.
     fn added(reference: &str, set: &[&str]) -> usize {
-        let mut overrides = Overrides {
-            set: set.iter().map(|it| (*it).to_owned()).collect(),
-            ..Overrides::default()
-        };
+        let mut edits = Edits::of(set.iter().map(|it| (*it).into()));
         let defaults = vec![
             CommandDefault::new("network.latency", json!("1ms"), ""),
             CommandDefault::new("workload.thinking", json!(["1s"]), "").unless(&["workload.rate"]),
         ];
-        Written::read(reference, &overrides).unwrap().complete(&mut overrides, defaults);
-        overrides.set.len() - set.len()
+        Written::read(reference, &edits).unwrap().complete(&mut edits, defaults);
+        edits.set.len() - set.len()
     }
 
     #[test]

@@ -1,7 +1,6 @@
 //! The time and memory that a sweep will take, extrapolated from its first seconds, and a cheaper command.
 
 use std::cell::OnceCell;
-use std::ffi::OsString;
 
 use sim_core::fault::When;
 use sim_core::progress::Probe;
@@ -67,14 +66,9 @@ pub(crate) fn of_cluster(point: &Point, memory: Option<Memory>) -> Option<String
     ))
 }
 
-/// The arguments of this process, for a command that repeats it.
+/// The arguments of this process, for a command that repeats it. That cannot save the same file again.
 pub(crate) fn arguments() -> Vec<String> {
-    repeatable(std::env::args_os().skip(1))
-}
-
-/// The words of a command without `--save`, which refuses to write its file a second time.
-pub(crate) fn repeatable(typed: impl IntoIterator<Item = OsString>) -> Vec<String> {
-    let mut typed = typed.into_iter().map(|word| word.to_string_lossy().into_owned());
+    let mut typed = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
     let mut words = Vec::new();
     while let Some(word) = typed.next() {
         if word == "--save" {

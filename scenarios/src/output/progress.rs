@@ -10,7 +10,7 @@ use sim_core::outcome::{Outcome, Verdict};
 use sim_core::progress::Probe;
 
 use super::estimate::Estimator;
-pub(crate) use super::estimate::{arguments, repeatable};
+pub(crate) use super::estimate::arguments;
 use crate::base::error::Error;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::Terminal;

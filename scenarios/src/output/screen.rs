@@ -17,16 +17,18 @@ pub(crate) mod suite;
 use serde::{Deserialize, Serialize};
 
 use super::markdown;
+use crate::base::diagnostic::quoted;
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::registry;
 use crate::base::seeds::Seeds;
 use crate::base::setting_names::short_setting;
 use crate::base::terminal::{Terminal, aligned, painted, wrapped};
 use crate::load::catalog::shortest;
+use crate::load::curve::CURVE;
 use crate::load::draft::compared::COMPARED;
-use crate::load::layers::key_of;
 use crate::load::point::Point;
-use crate::load::scenario::{Overrides, selection};
+use crate::load::scenario::selection;
 use crate::runs::plan_file::PlanFile;
 
 pub(crate) use setup::setup;
@@ -271,7 +273,7 @@ impl Screen {
 /// The command that repeats the runs of a plan, in the `plain` words that were typed if there are any.
 pub(crate) fn command(recipe: &PlanFile, seeds: &Seeds, plain: Option<&str>) -> String {
     let stored =
-        || typed(recipe.scenarios.iter().map(|scenario| &scenario.reference), &recipe.overrides);
+        || typed(recipe.scenarios.iter().map(|scenario| &scenario.reference), &recipe.edits());
     let words = plain.map_or_else(stored, str::to_owned);
     let has_seeds = words.split(' ').any(|word| word == format!("seeds={seeds}"));
     let seeds = if has_seeds { String::new() } else { format!(" --seeds {seeds}") };
@@ -284,27 +286,25 @@ pub(crate) fn next(words: &str, terminal: &mut Terminal) -> Result<(), Error> {
 }
 
 /// Scenarios and what was laid over them, as the plain words of a command.
-pub(crate) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Overrides) -> String {
-    let word = |flag: &str, argument: &String| match argument.split_once('=') {
-        _ if let Some(names) = selection::names_in(argument) => {
-            let flag = |name: &String| format!("--only {}", crate::base::diagnostic::quoted(name));
-            names.iter().map(flag).collect::<Vec<_>>().join(" ")
-        }
-        Some((path, value))
-            if !value.contains(['[', '{', '"', '<', '>'])
-                && value.contains(',') == (flag == "--over") =>
+pub(crate) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Edits) -> String {
+    let word = |flag: &str, edit: &Edit| {
+        let (path, value) = (edit.path(), edit.value());
+        if let Some(names) = selection::names_in(edit) {
+            Vec::from_iter(names.iter().map(|name| format!("--only {}", quoted(name)))).join(" ")
+        } else if !value.contains(['[', '{', '"', '<', '>'])
+            && value.contains(',') == (flag == "--over")
         {
-            crate::base::diagnostic::quoted(&format!("{}={value}", short_setting(path)))
+            quoted(&format!("{}={value}", short_setting(path)))
+        } else {
+            format!("{flag} {}", quoted(&edit.to_string()))
         }
-        _ => format!("{flag} {}", crate::base::diagnostic::quoted(argument)),
     };
-    let names: Vec<String> =
-        references.map(|name| crate::base::diagnostic::quoted(shortest(name))).collect();
+    let names: Vec<String> = references.map(|name| quoted(shortest(name))).collect();
     // Several names say themselves what is compared.
     let are_sides = names.len() > 1;
-    let is_implied = |set: &str| are_sides && key_of(set) == COMPARED && !set.ends_with("[]");
+    let is_implied = |set: &Edit| are_sides && set.path() == COMPARED && set.value() != "[]";
     // A curve searches for its peaks again.
-    let is_found = |set: &str| set.starts_with("curve={");
+    let is_found = |set: &Edit| set.path() == CURVE && set.value().starts_with('{');
     let words = names
         .into_iter()
         .chain(
@@ -314,10 +314,6 @@ pub(crate) fn typed<'a>(references: impl Iterator<Item = &'a String>, laid: &Ove
                 .map(|it| word("--set", it)),
         )
         .chain(laid.over.iter().map(|it| word("--over", it)))
-        .chain(
-            laid.profile
-                .iter()
-                .map(|it| format!("--profile {}", crate::base::diagnostic::quoted(it))),
-        );
+        .chain(laid.profile.iter().map(|it| format!("--profile {}", quoted(it))));
     words.collect::<Vec<_>>().join(" ")
 }

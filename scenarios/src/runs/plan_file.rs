@@ -13,6 +13,7 @@ use sim_core::corrections::Correction;
 use sim_core::digest::Digest;
 use sim_core::edition::Edition;
 
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
@@ -46,6 +47,10 @@ impl PlanFile {
         let scenarios = plan.scenarios.iter().map(Scenario::recorded).collect();
         let (id, seeds, engines) = (results::id(plan), plan.seeds.clone(), Vec::new());
         Self { id, scenarios, overrides, seeds, until, engines }
+    }
+
+    pub(crate) fn edits(&self) -> Edits {
+        Edits::from(&self.overrides)
     }
 
     /// The recipe in a folder.

@@ -9,6 +9,7 @@ use std::sync::atomic::AtomicBool;
 
 use sim_core::outcome::Outcome;
 
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::load::identity::is_called;
 use crate::load::point::Point;
@@ -187,4 +188,15 @@ fn row(folder: &Path, run: u64) -> Result<BTreeMap<String, String>, Error> {
         ),
     };
     Err(Error::Usage { message, next })
+}
+
+/// The configurations that a command selects among stored runs. Any other edit is refused.
+pub(crate) fn selected(edits: &Edits, command: &str) -> Result<Vec<String>, Error> {
+    let names: Option<Vec<_>> = edits.set.iter().map(selection::names_in).collect();
+    names.filter(|_| edits.profile.is_none()).map(|names| names.concat()).ok_or_else(|| {
+        Error::Usage {
+            message: "a stored run cannot be given other settings".to_owned(),
+            next: format!("synod {command} SCENARIO --seed N, with them"),
+        }
+    })
 }

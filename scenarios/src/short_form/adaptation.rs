@@ -7,19 +7,19 @@ use serde_json::json;
 use sim_core::simulation::Entry;
 
 use super::reading::Reading;
-use super::{Substitute, liars, sides, tables};
+use super::{Purpose, Substitute, liars, sides, tables};
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::load::arguments::baselines::load;
 use crate::load::arguments::{Inherited, STRATEGY, Subject};
 use crate::load::catalog::PROTOCOL;
 use crate::load::draft::compared::COMPARED;
 use crate::load::draft::example::words::{self as adapted, Adaptation};
-use crate::load::layers::key_of;
-use crate::load::point::{self, inline};
-use crate::load::scenario::{Overrides, Scenario};
+use crate::load::point::{self};
+use crate::load::scenario::Scenario;
 use crate::load::word::Word;
 use crate::load::{mechanism, use_case};
-use crate::team::OPINIONS;
+use crate::team::{OPINIONS, TEAM};
 
 fn is_built_in(reference: &str) -> bool {
     reference != "-" && !Path::new(reference).is_file()
@@ -28,7 +28,7 @@ fn is_built_in(reference: &str) -> bool {
 impl Reading<'_> {
     /// Whether the user asks for an example to be fitted to the arguments.
     fn is_adapted(&self) -> bool {
-        adapted::is_asked(&self.arguments.words, &self.set_arguments(), self.is("test"))
+        adapted::is_asked(&self.arguments.words, &self.flags.set, self.purpose == Purpose::Test)
     }
 
     /// The use cases whose examples the arguments replace.
@@ -58,8 +58,8 @@ impl Reading<'_> {
         Some((example, mechanism))
     }
 
-    /// The options that the arguments stand for, with all that follows from them.
-    pub(super) fn overrides(&mut self) -> Result<Overrides, Error> {
+    /// The edits that the arguments stand for, with all that follows from them.
+    pub(super) fn edits(&mut self) -> Result<Edits, Error> {
         let is_adapted = self.is_adapted();
         let flagged = self.flagged_paths();
         let is_changed = !(self.arguments.words.is_empty() && flagged.is_empty());
@@ -87,8 +87,8 @@ impl Reading<'_> {
             adaptation = adapted::adaptation(
                 example,
                 &self.arguments.words,
-                &self.set_arguments(),
-                self.is("test"),
+                &self.flags.set,
+                self.purpose == Purpose::Test,
             );
         }
 
@@ -98,14 +98,12 @@ impl Reading<'_> {
             .and_then(|(reference, setting)| load(&reference, vec![setting]));
         let mut inherited =
             Inherited::of(adapted.as_ref().or(scenario.as_deref()), self.references.len());
-        let mut overrides = self.arguments.overrides(&mut inherited)?;
-        let plain = Vec::from_iter(
-            overrides.set.iter().chain(&overrides.over).map(|argument| key_of(argument).to_owned()),
-        );
+        let mut edits = self.arguments.edits(&mut inherited)?;
+        let plain = Vec::from_iter(edits.all().map(|argument| argument.path().to_owned()));
         let paths = [&plain[..], &flagged].concat();
 
-        overrides.set.extend(spared_messages);
-        overrides.set.extend(adaptation.setting.filter(|_| !adaptation.is_typed));
+        edits.set.extend(spared_messages);
+        edits.set.extend(adaptation.setting.filter(|_| !adaptation.is_typed));
         if let Some((example, mechanism)) = example.filter(|_| self.is_judged() && !is_adapted)
             && example.points[0].document().get("expect").is_some()
             && self.arguments.words.iter().any(|word| use_case::changes(&example, word))
@@ -113,23 +111,23 @@ impl Reading<'_> {
             inherited.notes.push(format!("the example's expectations apply; {mechanism} has none"));
         }
         if !self.substitutes.iter().any(|substitute| substitute.is_job) {
-            inherited.settle_own_fault(&paths, &mut overrides);
+            inherited.settle_own_fault(&paths, &mut edits);
         }
-        inherited.lift_budget(&paths, &mut overrides);
-        if !self.is("test") && paths.iter().all(|path| path != "expect_failure") {
-            inherited.drop_expected_failure(&plain, &mut overrides);
+        inherited.lift_budget(&paths, &mut edits);
+        if self.purpose != Purpose::Test && paths.iter().all(|path| path != "expect_failure") {
+            inherited.drop_expected_failure(&plain, &mut edits);
         }
         self.arguments.notes.extend(inherited.notes);
 
-        self.add_sides(&paths, &mut overrides);
-        self.add_disagreement(&paths, &mut overrides);
+        self.add_sides(&paths, &mut edits);
+        self.add_disagreement(&paths, &mut edits);
         if seeks_worst_liar
-            && !liars::try_all_kinds(&self.references[0], &mut overrides)
+            && !liars::try_all_kinds(&self.references[0], &mut edits)
             && self.arguments.words.iter().any(Word::is_byzantine)
         {
-            overrides.set.push(format!("{STRATEGY}=equivocate"));
+            edits.set.push(Edit::of_text(STRATEGY, "equivocate"));
         }
-        Ok(overrides)
+        Ok(edits)
     }
 
     /// Whether this is the sweep of a use case that leaves open what its liars do and say.
@@ -144,9 +142,10 @@ impl Reading<'_> {
             _ => false,
         };
         is_use_case
-            && self.is("sweep")
+            && self.purpose == Purpose::Sweep
             && scenario.points.first().is_some_and(point::Point::is_vote)
-            && !self.words.iter().any(|word| word.to_string_lossy().contains("strategy"))
+            && !self.arguments.line.contains("strategy")
+            && !self.flags.all().any(|edit| edit.to_string().contains("strategy"))
             && !self.arguments.words.iter().any(describes_attack)
             && !liars::has_written_opinions(scenario, &self.arguments.words)
     }
@@ -199,14 +198,14 @@ impl Reading<'_> {
         scenario: Option<&Scenario>,
         protocols: &[&Entry],
         is_adapted: bool,
-    ) -> Option<String> {
+    ) -> Option<Edit> {
         let lacks_strategy = |word: &Word| {
             word.is_byzantine()
                 && matches!(word, Word::Fault { keys, .. } if !keys.contains_key("strategy"))
         };
         // A search for violations may use every lie.
         let keeps_ballots = !is_adapted
-            && !self.is("fuzz")
+            && self.purpose != Purpose::Fuzz
             && self.arguments.value_of(STRATEGY).is_none()
             && self.arguments.words.iter().any(lacks_strategy);
         let relays = match scenario {
@@ -227,25 +226,26 @@ impl Reading<'_> {
         // The strategy of a mechanism is not one that the user wrote.
         let is_mechanism = self.references[0].starts_with(mechanism::PREFIX);
         (is_mechanism && !relays.is_empty())
-            .then(|| format!("adversary.messages={}", inline(&json!(relays))))
+            .then(|| Edit::new("adversary.messages", &json!(relays)))
     }
 
-    fn add_sides(&self, paths: &[String], overrides: &mut Overrides) {
+    fn add_sides(&self, paths: &[String], edits: &mut Edits) {
         let sides = self.sides();
-        let are_named =
-            paths.iter().chain(&self.set_arguments()).any(|path| key_of(path) == COMPARED);
+        let are_named = paths.iter().any(|path| path == COMPARED)
+            || self.flags.set.iter().any(|edit| edit.path() == COMPARED);
         if !sides.is_empty() && !are_named {
-            overrides.set.push(sides::setting(&sides, &sides::systems(&self.names, [].iter())));
+            edits.set.push(sides::setting(&sides, &sides::systems(&self.names, [].iter())));
         }
     }
 
     /// Makes agents disagree, if all scenarios are decisions that say nothing of opinions. Among agents that agree,
     /// neither a rule nor a Byzantine agent makes a difference.
-    fn add_disagreement(&self, paths: &[String], overrides: &mut Overrides) {
+    fn add_disagreement(&self, paths: &[String], edits: &mut Edits) {
         let asks_for_rule = paths.iter().any(|path| path == "protocol.rule");
         let matters = asks_for_rule || self.arguments.words.iter().any(Word::is_byzantine);
         // The file of a team may say what its agents think.
-        let has_team_file = overrides.set.iter().any(|setting| setting.starts_with("team=\""));
+        let has_team_file =
+            edits.set.iter().any(|edit| edit.path() == TEAM && edit.value().starts_with('"'));
         let is_job = self.substitutes.iter().any(|substitute| substitute.is_job);
         if !matters || has_team_file || is_job || self.references.is_empty() {
             return;
@@ -276,8 +276,8 @@ impl Reading<'_> {
 
         // All rules agree about two options.
         if asks_for_rule && !is_said("options") {
-            overrides.set.push(r#"workload.options=["a", "b", "c"]"#.to_owned());
+            edits.add("workload.options", &json!(["a", "b", "c"]));
         }
-        overrides.set.push("workload.impartial=true".to_owned());
+        edits.add("workload.impartial", &json!(true));
     }
 }

@@ -2,10 +2,11 @@
 
 use sim_core::simulation::Entry;
 
+use crate::base::edit::{Edit, Edits};
 use crate::load::arguments::baselines::load;
 use crate::load::catalog::is_built_in;
 use crate::load::opinions;
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 use crate::load::word::Word;
 use crate::team::TEAM;
 use crate::team::liars::{KINDS, STRATEGY, WRONG};
@@ -27,10 +28,10 @@ pub(super) fn messages(
 }
 
 /// Tries each kind of liar, if the scenario has a liar that can be any of them. Returns whether it does.
-pub(super) fn try_all_kinds(reference: &str, overrides: &mut Overrides) -> bool {
-    let mut trial = overrides.clone();
-    trial.set.push(format!("{STRATEGY}={WRONG}"));
-    let Ok((scenarios, _)) = scenario::load(&[reference.to_owned()], &trial, false) else {
+pub(super) fn try_all_kinds(reference: &str, edits: &mut Edits) -> bool {
+    let mut trial = edits.clone();
+    trial.set.push(Edit::of_text(STRATEGY, WRONG));
+    let Ok((scenarios, _)) = scenario::open(&[reference.to_owned()], &trial, false) else {
         return false;
     };
 
@@ -39,9 +40,7 @@ pub(super) fn try_all_kinds(reference: &str, overrides: &mut Overrides) -> bool 
         .iter()
         .any(|point| !point.resolved()["workload"]["misleading"].is_null());
     if has_liars {
-        overrides
-            .over
-            .push(format!("{STRATEGY}={}", KINDS.map(|(strategy, _)| strategy).join(",")));
+        edits.over.push(Edit::of_text(STRATEGY, KINDS.map(|(strategy, _)| strategy).join(",")));
     }
     has_liars
 }
@@ -50,7 +49,7 @@ pub(super) fn has_written_opinions(scenario: &Scenario, words: &[Word]) -> bool 
     let has_opinions = |it: &Scenario| it.points.first().is_some_and(opinions::are_written);
     let gives_opinions = |word: &Word| match word {
         Word::Setting { path, value } if path == TEAM && value.starts_with('"') => {
-            load(&scenario.reference, vec![format!("{TEAM}={value}")])
+            load(&scenario.reference, vec![Edit::of_text(TEAM, value)])
                 .as_ref()
                 .is_some_and(has_opinions)
         }

@@ -1,31 +1,23 @@
 //! Splits the plain words of a command line into scenarios and arguments, and finds what each name refers to.
 
-use std::ffi::OsString;
 use std::path::Path;
 
-use clap::Command;
 use sim_core::simulation::Entry;
 
-use super::{EVERYDAY, Substitute, chosen_command, positionals, sides, tables};
+use super::{Purpose, Substitute, Typed, sides, tables};
+use crate::base::edit::{Edit, Edits};
 use crate::load::arguments::{Arguments, Baselines};
 use crate::load::catalog::{self, PROTOCOL, Prefer};
-use crate::load::layers::key_of;
 use crate::load::point;
 use crate::load::variant::Variant;
 use crate::load::vocabulary::{Vocabulary, synonyms};
 
-/// A command line of a command that takes plain words.
+/// The plain words of a command, while they are read.
 pub(super) struct Reading<'a> {
-    /// The program comes first.
-    pub(super) words: &'a [OsString],
-    pub(super) command: &'a Command,
-    /// The name of that command, or nothing if the line only implies it.
-    pub(super) named: &'a str,
-    /// The place of the first word after it.
-    pub(super) from: usize,
-    /// The places of the plain words, and of those among them that are no scenarios.
-    pub(super) places: Vec<usize>,
-    pub(super) taken: Vec<usize>,
+    pub(super) purpose: Purpose,
+    is_implied: bool,
+    pub(super) words: Vec<&'a str>,
+    pub(super) flags: &'a Edits,
     /// The scenarios as they were typed, and as the loader takes them.
     pub(super) names: Vec<&'a str>,
     pub(super) references: Vec<String>,
@@ -39,20 +31,15 @@ pub(super) struct Reading<'a> {
 
 impl<'a> Reading<'a> {
     pub(super) fn of(
-        words: &'a [OsString],
-        program: &'a Command,
+        typed: &'a Typed,
         substitutes: &'a [Substitute],
         baselines: &'a Baselines,
-    ) -> Option<Self> {
-        let (command, from) = chosen_command(words, program)?;
-        let first = *positionals(words, 1, program).first()?;
+    ) -> Self {
         let mut reading = Self {
-            words,
-            command,
-            named: if first < from { words[first].to_str()? } else { "" },
-            from,
-            places: positionals(words, from, command),
-            taken: Vec::new(),
+            purpose: typed.purpose,
+            is_implied: typed.is_implied,
+            words: typed.words.iter().map(String::as_str).collect(),
+            flags: &typed.flags,
             names: Vec::new(),
             references: Vec::new(),
             meanings: Vec::new(),
@@ -70,11 +57,7 @@ impl<'a> Reading<'a> {
             reading.references.push(reference);
             reading.meanings.extend(meaning);
         }
-        Some(reading)
-    }
-
-    fn texts(&self) -> Vec<&'a str> {
-        self.places.iter().filter_map(|place| self.words[*place].to_str()).collect()
+        reading
     }
 
     pub(super) fn substitute(&self, name: &str) -> Option<&'a Substitute> {
@@ -83,7 +66,7 @@ impl<'a> Reading<'a> {
 
     /// The first scenario says which keys there are. A name alone needs none, and is not loaded for them.
     fn find_vocabulary(&mut self) {
-        let texts = self.texts();
+        let texts = self.words.clone();
         let has_keys =
             texts.iter().any(|text| text.contains('=') || synonyms(text).next().is_some());
         let subject = texts.into_iter().find(|text| {
@@ -101,16 +84,14 @@ impl<'a> Reading<'a> {
     }
 
     fn split(&mut self) {
-        for place in self.places.clone() {
-            let Some(text) = self.words[place].to_str() else { continue };
-
+        let takes_several =
+            matches!(self.purpose, Purpose::Test | Purpose::Sweep) && !self.is_implied;
+        for text in self.words.clone() {
             // Each kind of fault is also a scenario, of which `test` and `sweep` take several.
-            let is_name = self.names.is_empty()
-                || ["test", EVERYDAY].contains(&self.named) && catalog::exists(text);
+            let is_name = self.names.is_empty() || takes_several && catalog::exists(text);
             if Path::new(text).exists() {
                 self.arguments.quote(text);
             } else if self.arguments.read(text, is_name, &self.vocabulary) {
-                self.taken.push(place);
                 continue;
             }
 
@@ -128,25 +109,23 @@ impl<'a> Reading<'a> {
             [job, tables @ ..] if self.substitute(job).is_some_and(|it| it.is_job) => {
                 (!tables.is_empty()).then(|| tables::as_answers(tables))
             }
-            _ if ["test", "compare"].contains(&self.named) => None,
+            _ if self.purpose == Purpose::Test && !self.is_implied || self.is_comparison() => None,
             names => tables::joined(names, &self.arguments.words, self.baselines),
         };
         let Some(files) = files else { return };
 
-        for name in self.names.split_off(1) {
-            self.taken.extend(self.places.iter().filter(|place| self.words[**place] == *name));
-        }
+        self.names.truncate(1);
         self.arguments.imply(files);
     }
 
     /// Whether the line is more than a command with names and options.
     pub(super) fn is_short(&self) -> bool {
-        self.named.is_empty() || !self.arguments.words.is_empty()
+        self.is_implied || !self.arguments.words.is_empty()
     }
 
     /// Whether a name means the protocol if it is also that of a scenario.
     pub(super) fn prefers_protocol(&self) -> bool {
-        self.is_short() || ["fuzz", "compare"].contains(&self.named)
+        self.is_short() || self.purpose == Purpose::Fuzz || self.is_comparison()
     }
 
     /// The reference for a name, and a note if it has another meaning too.
@@ -156,8 +135,8 @@ impl<'a> Reading<'a> {
         }
 
         // `explain` describes both meanings, and `--faults` takes protocols only.
-        let is_explained = self.is("explain") && !self.is_short();
-        if is_explained || self.words.contains(&"--faults".into()) || Path::new(name).exists() {
+        let is_explained = self.purpose == Purpose::Explain && !self.is_short();
+        if is_explained || self.purpose == Purpose::CompareUnder || Path::new(name).exists() {
             return (name.to_owned(), None);
         }
 
@@ -165,20 +144,24 @@ impl<'a> Reading<'a> {
             if self.prefers_protocol() { Prefer::among(&self.names) } else { Prefer::Scenario };
         match catalog::resolve(name, prefer) {
             // For `test`, the name of a protocol is also a folder of the catalogue.
-            (_, None) if self.is("test") && self.is_short() && point::entry(name).is_some() => {
+            (_, None)
+                if self.purpose == Purpose::Test
+                    && self.is_short()
+                    && point::entry(name).is_some() =>
+            {
                 (format!("{PROTOCOL}{name}"), None)
             }
             resolved => resolved,
         }
     }
 
-    pub(super) fn is(&self, command: &str) -> bool {
-        self.command.get_name() == command
+    const fn is_comparison(&self) -> bool {
+        matches!(self.purpose, Purpose::Compare | Purpose::CompareBy | Purpose::CompareUnder)
     }
 
     /// Other commands look for failures, or work on the one that there is.
     pub(super) fn is_judged(&self) -> bool {
-        self.is("sweep") || self.is("run") || self.is("test")
+        matches!(self.purpose, Purpose::Sweep | Purpose::Run | Purpose::Test)
     }
 
     /// The protocols that run side by side.
@@ -188,19 +171,8 @@ impl<'a> Reading<'a> {
 
     fn sides_among(&self, names: &[&str]) -> Vec<&'static Entry> {
         let is_comparison =
-            (self.is("compare") || self.is(EVERYDAY)) && !self.words.contains(&"--faults".into());
-        if is_comparison { sides::protocols(names, &self.texts()) } else { Vec::new() }
-    }
-
-    /// The arguments of `--set`.
-    pub(super) fn set_arguments(&self) -> Vec<String> {
-        let mut arguments = Vec::new();
-        for pair in self.words.windows(2) {
-            let next = pair[1].to_string_lossy();
-            let argument = next.strip_prefix("--set=").or((pair[0] == "--set").then_some(&next));
-            arguments.extend(argument.map(str::to_owned));
-        }
-        arguments
+            matches!(self.purpose, Purpose::Compare | Purpose::CompareBy | Purpose::Sweep);
+        if is_comparison { sides::protocols(names, &self.words) } else { Vec::new() }
     }
 
     /// The paths of nodes and faults that `--set` and `--over` change, and of what follows from them.
@@ -209,9 +181,7 @@ impl<'a> Reading<'a> {
             return Vec::new();
         }
 
-        let arguments =
-            self.words.windows(2).filter(|pair| pair[0] == "--set" || pair[0] == "--over");
-        let paths = arguments.filter_map(|pair| pair[1].to_str()).map(key_of);
+        let paths = self.flags.all().map(Edit::path);
         let named = ["protocol.nodes", "tolerates", "append.fault", "budget", "expect_failure"];
         paths
             .filter(|path| path.starts_with("fault") || named.contains(path))
@@ -221,7 +191,7 @@ impl<'a> Reading<'a> {
 }
 
 /// The keys of the protocol of a scenario; none if that cannot be read.
-pub(super) fn vocabulary_of(name: &str, baselines: &Baselines) -> Vocabulary {
+pub(crate) fn vocabulary_of(name: &str, baselines: &Baselines) -> Vocabulary {
     let name = Variant::of(name).map_or(name, |it| it.base);
     // A table may be unreadable without the words that follow it.
     if catalog::is_table(name) {

@@ -3,13 +3,12 @@
 //! `tests/released/vocabulary.tsv` has a word with a value, its key, and the protocols and systems that read it so.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsString;
 use std::fs;
 
 use rayon::prelude::*;
 
-use super::{Baselines, vocabulary_of, write_out_with};
-use crate::base::typed::Generated;
+use super::{Baselines, Typed, read_with, vocabulary_of};
+use crate::base::edit::Origin;
 use crate::load::flags;
 use crate::systems;
 
@@ -19,22 +18,17 @@ const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/released/vocabula
 const VALUES: [&str; 2] = ["2", "100ms"];
 
 /// The path that a word sets, or the kind of the fault that it adds.
-fn key(
-    subject: &str,
-    word: &str,
-    command: &clap::Command,
-    baselines: &Baselines,
-) -> Option<String> {
-    let words = ["synod", "sweep", subject, word].map(OsString::from);
-    let written = write_out_with(&words, command, &[], baselines).ok()??;
-    match &written.typed.groups.first()?.generated {
-        Generated::Path(path) => Some(path.clone()),
-        Generated::Table(table) => {
-            let kind = table.split("kind = \"").nth(1)?.split('"').next()?;
-            Some(format!("fault {kind}"))
-        }
-        Generated::Ending(_) => None,
+fn key(subject: &str, word: &str, baselines: &Baselines) -> Option<String> {
+    let typed = Typed { words: [subject, word].map(str::to_owned).into(), ..Typed::default() };
+    let edits = read_with(&typed, &[], baselines).ok()?.edits;
+    let edit =
+        edits.all().find(|it| matches!(&it.origin, Origin::Words(parts) if !parts.is_empty()))?;
+
+    if !["append.fault", "append.expect", "fault"].contains(&edit.path().split('[').next()?) {
+        return Some(edit.to_string().split('=').next()?.to_owned());
     }
+    let kind = edit.value().rsplit_once("kind = \"")?.1.split('"').next()?;
+    Some(format!("fault {kind}"))
 }
 
 /// The subjects of each word and key.
@@ -51,7 +45,7 @@ fn recorded() -> BTreeMap<(String, String), BTreeSet<String>> {
 #[test]
 #[ignore = "long: a sweep of many scenarios"]
 fn released_words_keep_their_keys() {
-    let (rows, command) = (recorded(), crate::cli::command());
+    let rows = recorded();
     assert!(rows.len() > 300, "only {} rows", rows.len());
 
     // Loading the scenario takes longer than reading a word, so all words of a subject share it.
@@ -59,7 +53,7 @@ fn released_words_keep_their_keys() {
     let changed = subjects.into_par_iter().flat_map_iter(|subject| {
         let (baselines, mut changed) = (Baselines::default(), Vec::new());
         for ((word, released), _) in rows.iter().filter(|(_, all)| all.contains(subject)) {
-            let today = key(subject, word, &command, &baselines);
+            let today = key(subject, word, &baselines);
             // Cassandra counts these copies in each data centre, which is the same where there is one.
             let is_corrected = released == "protocol.copies"
                 && matches!(
@@ -80,7 +74,7 @@ fn released_words_keep_their_keys() {
 #[ignore = "needs $RECORD_VOCABULARY"]
 fn record_vocabulary() {
     assert!(std::env::var_os("RECORD_VOCABULARY").is_some(), "this test rewrites {FILE}");
-    let (mut rows, command) = (recorded(), crate::cli::command());
+    let mut rows = recorded();
     let protocols = protocols::REGISTRY.iter().map(|entry| format!("protocol:{}", entry.name));
 
     for subject in protocols.chain(systems::names().into_iter().map(str::to_owned)) {
@@ -93,7 +87,7 @@ fn record_vocabulary() {
         for name in names {
             let mut keys = Vec::new();
             for word in VALUES.map(|value| format!("{name}={value}")) {
-                let Some(key) = key(subject, &word, &command, &baselines) else { continue };
+                let Some(key) = key(subject, &word, &baselines) else { continue };
                 let is_recorded =
                     rows.iter().any(|((known, _), all)| *known == word && all.contains(subject));
                 // A further value gets a row only where it has another meaning.

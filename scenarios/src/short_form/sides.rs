@@ -4,9 +4,10 @@ use std::path::Path;
 
 use sim_core::simulation::Entry;
 
+use crate::base::edit::Edit;
 use crate::load::catalog::PROTOCOL;
 use crate::load::draft::compared::COMPARED;
-use crate::load::point::{Point, entry, inline};
+use crate::load::point::{Point, entry};
 use crate::load::variant::Variant;
 use crate::systems;
 
@@ -52,11 +53,11 @@ pub(super) fn systems<'a>(
     all
 }
 
-/// The `--set` that names the protocols of the sides, and their systems.
-pub(super) fn setting(sides: &[&Entry], systems: &[&str]) -> String {
+/// The edit that names the protocols of the sides, and their systems.
+pub(super) fn setting(sides: &[&Entry], systems: &[&str]) -> Edit {
     let is_implied = |side: &&&Entry| {
         systems.iter().filter_map(|it| systems::protocol(it)).any(|entry| entry.name == side.name)
     };
     let protocols = sides.iter().filter(|side| !is_implied(side)).map(|side| side.name);
-    format!("{COMPARED}={}", inline(&protocols.chain(systems.iter().copied()).collect()))
+    Edit::new(COMPARED, &protocols.chain(systems.iter().copied()).collect())
 }

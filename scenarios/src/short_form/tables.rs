@@ -4,6 +4,7 @@ use std::rc::Rc;
 
 use serde_json::json;
 
+use crate::base::edit::Edit;
 use crate::load::arguments::baselines::{Baselines, load};
 use crate::load::catalog::is_table;
 use crate::load::point::inline;
@@ -21,7 +22,7 @@ pub(super) fn as_read(
         if let Word::Setting { path, value } = word
             && path.starts_with(ANSWERS)
         {
-            set.push(format!("{path}={value}"));
+            set.push(Edit::of_text(path, value));
         }
     }
     if set.is_empty() { baselines.get(reference) } else { load(reference, set).map(Rc::new) }

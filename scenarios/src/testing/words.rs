@@ -49,15 +49,18 @@ pub(crate) fn read(task: &Task) -> Result<(Scenario, Option<Vec<&'static str>>),
     };
     arguments.normalise(&subject).map_err(|error| error.to_string())?;
     arguments.arm(subject.first, &[]);
-    let overrides = arguments
-        .overrides(&mut Inherited::of(baseline.as_deref(), 1))
+    let edits = arguments
+        .edits(&mut Inherited::of(baseline.as_deref(), 1))
         .map_err(|error| error.to_string())?;
-    if let Some(axis) = overrides.over.first() {
-        return Err(format!("`{}` has several values; write a test for each", clean(axis)));
+    if let Some(axis) = edits.over.first() {
+        return Err(format!(
+            "`{}` has several values; write a test for each",
+            clean(&axis.to_string())
+        ));
     }
 
     let (mut scenarios, _) =
-        scenario::load(&[reference], &overrides, false).map_err(|error| error.to_string())?;
+        scenario::open(&[reference], &edits, false).map_err(|error| error.to_string())?;
     let scenario = scenarios.remove(0);
     for spec in &scenario.points[0].simulation.setup().faults {
         policy.check(&spec.fault, &scenario.points[0])?;

@@ -26,14 +26,14 @@ use self::coordinators::Coordinator;
 use self::grid::Grid;
 use self::lineup::{Lineup, OF_COUNTING};
 use self::measures::Measures;
+use crate::arguments::{CompareArgs, Format};
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
-use crate::cli::flags::CompareFlags;
-use crate::cli::{CompareArgs, Format};
 use crate::load::mechanism;
-use crate::load::point::{inline, settings};
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::point::settings;
+use crate::load::scenario::{self, Scenario};
 use crate::load::use_case::JOBS;
 use crate::load::written::Written;
 use crate::output::dry_run::Estimate;
@@ -62,23 +62,53 @@ pub(super) fn asked(args: &CompareArgs) -> Option<Job> {
     }
 }
 
+/// What is compared, before any run.
+struct Question {
+    written: Written,
+    lineup: Lineup,
+    frontier: Option<search::Frontier>,
+    coordinators: Vec<Coordinator>,
+    /// Of each coordinator under each condition.
+    cases: Vec<Vec<Case>>,
+}
+
+impl Question {
+    fn of(job: Job, args: &CompareArgs) -> Result<Self, Error> {
+        let laid = args.laid.edits();
+        let written =
+            Written::read(&format!("{}{}", mechanism::PREFIX, JOBS[job as usize].1), &laid)?;
+        refuse_other_requests(job, args, &written)?;
+        let lineup = Lineup::read(job, &laid, &written)?;
+        let frontier = search::frontier(&lineup);
+        let coordinators = coordinators::all(&lineup, frontier.as_ref());
+        let mut cases = Vec::new();
+        for coordinator in &coordinators {
+            cases.extend(Condition::all(&lineup).iter().map(|it| it.cases(coordinator, &lineup)));
+        }
+
+        Ok(Self { written, lineup, frontier, coordinators, cases })
+    }
+}
+
+/// The scenario that a saved comparison stands for, with a point for each case; `None` if it compares no coordinators.
+pub(crate) fn scenario(args: &CompareArgs) -> Result<Option<String>, Error> {
+    let Some(job) = asked(args) else { return Ok(None) };
+    let Question { written, lineup, coordinators, cases, .. } = Question::of(job, args)?;
+    let mut whole = study((&lineup, &coordinators, &cases), args, &written)?.plan;
+
+    // It is named after the job, and not after its first cell.
+    whole.scenarios[0].name.clone_from(&args.sides[0]);
+    Ok(Some(resolved::file(&whole.scenarios[0], &whole.points, &whole.seeds)))
+}
+
 pub(super) fn compare(
     job: Job,
-    (args, flags): (&CompareArgs, &CompareFlags),
+    args: &CompareArgs,
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
-    let laid = args.laid.overrides();
-    let written = Written::read(&format!("{}{}", mechanism::PREFIX, JOBS[job as usize].1), &laid)?;
-    refuse_other_requests(job, args, &written)?;
-    let lineup = Lineup::read(job, &laid, &written)?;
+    let Question { written, lineup, frontier, coordinators, cases } = Question::of(job, args)?;
     let jobs = crate::commands::threads::jobs(args.threads.jobs, terminal);
-    let frontier = search::frontier(&lineup);
-    let coordinators = coordinators::all(&lineup, frontier.as_ref());
-    let mut cases = Vec::new();
-    for coordinator in &coordinators {
-        cases.extend(Condition::all(&lineup).iter().map(|it| it.cases(coordinator, &lineup)));
-    }
 
     // Coordinators with equally many runs share a study.
     let (mut parts, mut rest) = (Vec::new(), &cases[..]);
@@ -87,17 +117,18 @@ pub(super) fn compare(
         (own, rest) = rest.split_at(part.len() * Condition::all(&lineup).len());
         parts.push((part[0].name.clone(), study((&lineup, part, own), args, &written)?));
     }
-    if flags.dry_run {
+    if args.dry_run {
         let each = parts.into_iter().map(|(name, study)| Ok((name, study.estimate(jobs)?)));
         let estimate = Estimate::of_all(each.collect::<Result<_, Error>>()?);
         return estimate.print(format == Format::Json, terminal).map(|()| 0);
     }
     if let Some(file) = &args.keep.save {
-        // The file is named after the job, and not after its first cell.
-        let mut whole = study((&lineup, &coordinators, &cases), args, &written)?.plan;
-        whole.scenarios[0].name.clone_from(&args.sides[0]);
-        let text = resolved::file(&whole.scenarios[0], &whole.points, &whole.seeds);
-        crate::commands::save::write_new(file, &text, terminal)?;
+        let flags = args
+            .seeds
+            .iter()
+            .map(|it| format!("--seeds={it}"))
+            .chain(args.quick.then(|| "--quick".to_owned()));
+        crate::commands::question::save(file, "compare", &args.laid, flags, terminal)?;
     }
 
     let mut studies = Vec::new();
@@ -108,12 +139,15 @@ pub(super) fn compare(
     let results = Vec::from_iter(studies.iter().map(|(study, runs)| study.judge(runs)));
     let grid = Grid::new((&lineup, frontier.as_ref()), &coordinators, &cases, &results);
 
-    let command =
-        format!("{} {}", crate::base::registry::program(), super::again(args, &laid, terminal));
+    let command = format!(
+        "{} {}",
+        crate::base::registry::program(),
+        super::again(args, &args.laid.edits(), terminal)
+    );
     if format != Format::Json {
         screen::of(&grid).show(&command, terminal)?;
     }
-    let page = match flags.no_figures {
+    let page = match args.no_figures {
         #[cfg(feature = "charts")]
         false => page::write(&grid, (&studies[0].0.plan, &command), args, terminal)?,
         _ => None::<std::path::PathBuf>,
@@ -171,14 +205,14 @@ fn scenario_of(
     coordinator: &Coordinator,
     (condition, case): (Condition, &Case),
 ) -> Result<Scenario, Error> {
-    let mut overrides = lineup.overrides.clone();
+    let mut edits = lineup.edits.clone();
     for (path, value) in coordinator.settings.iter().chain(&case.settings) {
-        overrides.set.push(format!("{path}={}", inline(value)));
+        edits.add(path, value);
     }
     // What a fault beyond its model does to a coordinator is a result, and no failure.
-    overrides.set.push(r#"expect=[{ promises = "kept" }]"#.to_owned());
+    edits.add("expect", &json!([{ "promises": "kept" }]));
 
-    let mut scenario = load(coordinator.mechanism, &overrides)?;
+    let mut scenario = load(coordinator.mechanism, &edits)?;
     let hits = case.label();
     let labels = [
         ("coordinator", coordinator.name.as_str()),
@@ -198,9 +232,9 @@ fn scenario_of(
 const HELP: &str = "synod list agents, for the command of each coordinator";
 
 /// The one configuration of a mechanism with these settings.
-fn load(mechanism: &str, overrides: &Overrides) -> Result<Scenario, Error> {
+fn load(mechanism: &str, edits: &Edits) -> Result<Scenario, Error> {
     let reference = format!("{}{mechanism}", mechanism::PREFIX);
-    let (mut scenarios, _) = scenario::load(&[reference], overrides, Terminal::colours_errors())?;
+    let (mut scenarios, _) = scenario::open(&[reference], edits, Terminal::colours_errors())?;
     scenarios.pop().filter(|it| it.points.len() == 1).ok_or_else(|| Error::Usage {
         message: "the coordinators of a job are compared with one value of each setting".into(),
         next: HELP.into(),

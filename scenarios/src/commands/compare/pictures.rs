@@ -4,9 +4,9 @@ use std::path::PathBuf;
 
 use sim_core::digest::Digest;
 
+use crate::arguments::CompareArgs;
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, Volume};
-use crate::cli::CompareArgs;
 use crate::findings::compared::Compared;
 use crate::output::brief::Brief;
 use crate::output::charts;

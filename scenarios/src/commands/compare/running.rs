@@ -4,9 +4,9 @@ use reports::stats::Observation;
 use sim_core::outcome::Measure;
 
 use super::sides::{EXAMPLE, Prepared, folder, keys, meant, metrics};
+use crate::arguments::CompareArgs;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
-use crate::cli::CompareArgs;
 use crate::findings::compared::Observed;
 use crate::findings::comparison::{About, Run, Runs, Side};
 use crate::findings::saturation::{self, Curve};

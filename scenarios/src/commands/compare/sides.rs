@@ -7,12 +7,13 @@ use sim_core::meaning::steady;
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place};
 
+use crate::arguments::CompareArgs;
 use crate::base::diagnostic::{clean, did_you_mean};
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::registry;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
-use crate::cli::CompareArgs;
 use crate::commands::{curve, honoured};
 use crate::findings::caveat::{self, Caveat};
 use crate::findings::columns;
@@ -24,15 +25,15 @@ use crate::load::curve::SHARES;
 use crate::load::expect::Stat;
 use crate::load::grid::{PROTOCOL_AXES, SIDES, TOLERATES};
 use crate::load::identity::{identity, is_called};
-use crate::load::layers::key_of;
 use crate::load::point::{Point, argument, plain, text};
 use crate::load::question::{Asked, expected, usual};
-use crate::load::scenario::{self, Overrides, Scenario, selection};
+use crate::load::scenario::{self, Scenario, selection};
 use crate::runs::plan::Plan;
 use crate::runs::plan::{point_of_id, setting_of_column};
 use crate::runs::plan_file::PlanFile;
 use crate::runs::results;
 use crate::study::stored::StoredSweep;
+use serde_json::json;
 
 use super::usage;
 
@@ -179,7 +180,7 @@ pub(super) fn metrics(plan: &Plan) -> impl Iterator<Item = &'static str> + '_ {
 pub(super) struct Sides {
     pub(super) prepared: Vec<Prepared>,
     /// Those of each side that is to be run.
-    pub(super) overrides: Vec<Overrides>,
+    pub(super) edits: Vec<Edits>,
     /// The names that released columns and JSON keys have for sides, where these are not their identities.
     pub(super) released_names: BTreeMap<String, String>,
 }
@@ -188,11 +189,7 @@ pub(super) struct Sides {
 ///
 /// # Errors
 /// When one is wrong, or they are not the same points.
-pub(super) fn prepare(
-    args: &CompareArgs,
-    is_dry_run: bool,
-    terminal: &Terminal,
-) -> Result<Sides, Error> {
+pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Sides, Error> {
     let mut sides: Vec<Prepared> = Vec::new();
     let (mut scenarios, mut planned) = (Vec::new(), Vec::new());
     let (mut released_names, mut selector) = (BTreeMap::new(), Selector::of(args));
@@ -223,16 +220,16 @@ pub(super) fn prepare(
         if args.quick && args.seeds.is_none() { seeds.tenth() } else { seeds.clone() }
     };
     if sides.len() + scenarios.len() > 1 {
-        let overrides = planned.iter_mut().map(|(.., overrides)| overrides).collect();
-        scenarios = curve::of_sides(scenarios, overrides, &seeds_of, (args, is_dry_run), terminal)?;
+        let edits = planned.iter_mut().map(|(.., edits)| edits).collect();
+        scenarios = curve::of_sides(scenarios, edits, &seeds_of, args, terminal)?;
     }
     scenario::share_timing(&mut scenarios, |place, scenario, timing| {
         let mut laid = planned[place].2.clone();
         laid.set.push(timing);
-        scenario::restore(&[scenario.recorded()], &laid, Terminal::colours_errors())
-            .map(|mut read| read.remove(0))
+        scenario::reopen(&[scenario.recorded()], &laid, Terminal::colours_errors())
+            .map(|(mut read, _)| read.remove(0))
     })?;
-    let overrides = planned.iter().map(|(.., overrides)| overrides.clone()).collect();
+    let edits = planned.iter().map(|(.., edits)| edits.clone()).collect();
     for (scenario, (place, label, _)) in scenarios.into_iter().zip(planned) {
         let seeds = seeds_of(&scenario);
         sides.insert(place, Prepared::Planned(label, Plan::new(vec![scenario], Some(seeds))?));
@@ -261,7 +258,7 @@ pub(super) fn prepare(
         });
     }
     matched(&sides)?;
-    Ok(Sides { prepared: sides, overrides, released_names })
+    Ok(Sides { prepared: sides, edits, released_names })
 }
 
 /// `--only`, which selects among the sides of all scenarios.
@@ -273,7 +270,7 @@ struct Selector {
 
 impl Selector {
     fn of(args: &CompareArgs) -> Self {
-        let names = args.laid.set.iter().rev().find_map(|set| selection::names_in(set));
+        let names = args.laid.set.iter().rev().find_map(selection::names_in);
         Self {
             wanted: names.into_iter().flatten().map(|it| (it, false)).collect(),
             labels: Vec::new(),
@@ -302,14 +299,14 @@ impl Selector {
 /// The axis whose values are the sides, if the command line names one.
 pub(super) fn axis_of_sides(args: &CompareArgs) -> Option<&str> {
     let last = args.over.last().filter(|_| args.sides.len() == 1);
-    args.by.as_deref().or(last.map(|axis| key_of(axis))).filter(|by| !PROTOCOL_AXES.contains(by))
+    args.by.as_deref().or(last.map(Edit::path)).filter(|by| !PROTOCOL_AXES.contains(by))
 }
 
-/// The configurations of a scenario, each with the `--set` that chooses it; none if it has only one.
+/// The configurations of a scenario, each with the edit that chooses it; none if it has only one.
 fn configurations(
     scenario: &Scenario,
     released_names: &mut BTreeMap<String, String>,
-) -> Vec<(String, String)> {
+) -> Vec<(String, Edit)> {
     let sweeps =
         |paths: &[&str]| scenario.axes.iter().any(|axis| paths.contains(&axis.path.as_str()));
     let mut protocols: Vec<&str> = scenario.points.iter().map(|it| it.entry.name).collect();
@@ -317,10 +314,12 @@ fn configurations(
     protocols.dedup();
 
     // An axis over a part of the identity stays an axis of each protocol.
-    let all: Vec<(String, String)> =
+    let all: Vec<(String, Edit)> =
         if sweeps(&["protocol.like", "protocol.mutant", "protocol.label"]) {
             let protocols = protocols.iter().filter(|_| sweeps(&PROTOCOL_AXES));
-            protocols.map(|name| ((*name).to_owned(), format!("protocol.kind={name}"))).collect()
+            protocols
+                .map(|name| ((*name).to_owned(), Edit::of_text("protocol.kind", name)))
+                .collect()
         } else {
             let names = selection::identities(scenario.points.iter());
             if names.len() == protocols.len() && names.len() > 1 {
@@ -390,7 +389,7 @@ fn agree(
 }
 
 /// A scenario, and what was laid over it.
-type Loaded = (Scenario, Overrides);
+type Loaded = (Scenario, Edits);
 
 /// The scenarios that a reference stands for, each with its name as a side: a file or a name, or
 /// under `--faults` a protocol with its defaults in the place of that scenario's.
@@ -400,23 +399,21 @@ fn load(
     released_names: &mut BTreeMap<String, String>,
     terminal: &Terminal,
 ) -> Result<Vec<(String, Loaded)>, Error> {
-    let one = |reference: &str, first: Vec<String>| {
-        let profile = args.laid.profile.clone();
+    let one = |reference: &str, first: Vec<Edit>| {
         // What is set for a side is swept no more.
-        let is_free = |axis: &&String| first.iter().all(|set| key_of(set) != key_of(axis));
+        let is_free = |axis: &&Edit| first.iter().all(|set| set.path() != axis.path());
         let over = args.over.iter().filter(is_free).cloned().collect();
         // A key of a fault can be set only after the settings that add the fault.
-        let (late, early): (Vec<&String>, Vec<&String>) =
-            first.iter().partition(|set| set.starts_with("fault["));
+        let (late, early): (Vec<&Edit>, Vec<&Edit>) =
+            first.iter().partition(|set| set.path().starts_with("fault["));
         let common = args.laid.set.iter().filter(|set| selection::names_in(set).is_none());
         let set = early.into_iter().chain(common).chain(late).cloned().collect();
-        let overrides = Overrides { set, over, profile };
+        let edits = Edits { set, over, ..args.laid.edits() };
         let references = [reference.to_owned()];
-        let (mut scenarios, _) =
-            scenario::load(&references, &overrides, Terminal::colours_errors())?;
+        let (mut scenarios, _) = scenario::open(&references, &edits, Terminal::colours_errors())?;
         scenarios
             .pop()
-            .map(|it| (it, overrides))
+            .map(|it| (it, edits))
             .ok_or_else(|| Error::Internal("a scenario was not read".into()))
     };
     let Some(faults) = &args.faults else {
@@ -432,7 +429,8 @@ fn load(
             let (values, mut sides) = (values(&scenario, by, reference)?, Vec::new());
             for choice in chosen.iter().map(Some).chain(chosen.is_empty().then_some(None)) {
                 for value in &values {
-                    let (mut name, mut set) = (side_name(by, value), vec![format!("{by}={value}")]);
+                    let (mut name, mut set) =
+                        (side_name(by, value), vec![Edit::of_text(by, value)]);
                     if let Some((identity, setting)) = choice {
                         name = format!("{identity} {name}");
                         set.push(setting.clone());
@@ -457,14 +455,16 @@ fn load(
     let own = original.points.iter().find(|point| point.entry.name == kind);
     let nodes = own.or(original.points.first()).map_or(1, |point| point.simulation.setup().nodes);
     // What the scenario expects is about its own protocol.
-    let mut set =
-        vec![format!("protocol={{ kind = \"{kind}\", nodes = {nodes} }}"), "expect=[]".to_owned()];
-    set.extend(system.map(|_| format!("protocol.like={reference}")));
+    let mut set = vec![
+        Edit::new("protocol", &json!({ "kind": kind, "nodes": nodes })),
+        Edit::new("expect", &json!([])),
+    ];
+    set.extend(system.map(|_| Edit::of_text("protocol.like", reference)));
     if sweeps_protocol {
         terminal.note(&format!(
             "{faults} sweeps over keys of its own protocol; these axes are ignored; defaults are used"
         ));
-        set.push("sweep.over={}".to_owned());
+        set.push(Edit::new("sweep.over", &json!({})));
     }
     Ok(vec![(reference.to_owned(), one(faults, set)?)])
 }

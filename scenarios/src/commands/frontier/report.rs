@@ -8,8 +8,8 @@ use reports::row::Runs;
 use serde_json::{Value as Json, json};
 
 use super::search::Judged;
+use crate::arguments::FrontierArgs;
 use crate::base::error::Error;
-use crate::cli::FrontierArgs;
 use crate::commands::quoted;
 use crate::findings::status::Status;
 use crate::output::outcome::Mark;
@@ -128,8 +128,10 @@ pub(super) fn write(
     let mut words = vec![format!("{} frontier", crate::base::registry::program())];
     words.push(quoted(&args.scenario.scenario));
     words.push(format!("--seeds {}", args.seeds));
-    words.extend(args.scenario.over.set.iter().map(|set| format!("--set {}", quoted(set))));
-    words.extend(args.over.iter().map(|over| format!("--over {}", quoted(over))));
+    words.extend(
+        args.scenario.over.set.iter().map(|set| format!("--set {}", quoted(&set.to_string()))),
+    );
+    words.extend(args.over.iter().map(|over| format!("--over {}", quoted(&over.to_string()))));
     words.extend(args.attack.iter().map(|attack| format!("--attack {attack}")));
     let page = Page {
         title: &format!("Where does {} break?", found.title),

@@ -5,15 +5,16 @@ use serde_json::json;
 use sim_core::checker::Class;
 use sim_core::protocol::Contract;
 
+use crate::arguments::FrontierArgs;
 use crate::base::diagnostic::clean;
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
-use crate::cli::FrontierArgs;
 use crate::commands::honoured::{self, Topic};
 use crate::findings::status::Status;
 use crate::load::point::{plain, text};
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 use crate::load::written::{CommandDefault, Written};
 use crate::load::{expect, grid};
 use crate::runs::plan::Plan;
@@ -66,7 +67,7 @@ pub(super) struct Planned {
 pub(super) struct Search<'a> {
     args: &'a FrontierArgs,
     /// The user's settings, above the defaults of a frontier.
-    laid: Overrides,
+    laid: Edits,
     pub(super) name: String,
     pub(super) axes: [Axis; 2],
     attacks: Vec<String>,
@@ -76,7 +77,7 @@ pub(super) struct Search<'a> {
 
 impl<'a> Search<'a> {
     pub(super) fn new(args: &'a FrontierArgs, terminal: &Terminal) -> Result<Self, Error> {
-        let mut laid = args.scenario.over.overrides();
+        let mut laid = args.scenario.over.edits();
         let written = Written::read(&args.scenario.scenario, &laid)?;
         if written.is_typed("expect") {
             return Err(Error::Usage {
@@ -95,7 +96,7 @@ impl<'a> Search<'a> {
         let mut axes = Vec::new();
         let mut sources = Sources::default();
         for argument in &args.over {
-            let axis = grid::axis_argument(argument, &mut sources).map_err(|wrong| {
+            let axis = grid::axis(argument, &mut sources).map_err(|wrong| {
                 Error::Invalid(crate::base::diagnostic::draw(
                     wrong,
                     &sources,
@@ -142,9 +143,9 @@ impl<'a> Search<'a> {
         let honoured =
             if counts_faults { honoured::FRONTIER } else { honoured::FRONTIER.and(Topic::Faults) };
         // As it is written, it may be valid only with the settings of the search.
-        let written = scenario::load(
+        let written = scenario::open(
             std::slice::from_ref(&args.scenario.scenario),
-            &args.scenario.over.overrides(),
+            &args.scenario.over.edits(),
             false,
         );
         if let Ok((scenarios, _)) = written {
@@ -166,14 +167,14 @@ impl<'a> Search<'a> {
     }
 
     /// The settings of a place under an attack.
-    fn settings(&self, places: [usize; 2], attack: &str) -> Vec<String> {
+    fn settings(&self, places: [usize; 2], attack: &str) -> Vec<Edit> {
         let [liars, crashes] = self.faulty(places);
-        let mut settings: Vec<String> = self
+        let mut settings: Vec<Edit> = self
             .axes
             .iter()
             .zip(places)
             .filter(|(axis, _)| ![LIARS, CRASHES].contains(&axis.path.as_str()))
-            .map(|(axis, place)| format!("{}={}", axis.path, axis.values[place]))
+            .map(|(axis, place)| Edit::of_text(&axis.path, &axis.values[place]))
             .collect();
         let mut faults = Vec::new();
         if liars > 0 {
@@ -187,10 +188,10 @@ impl<'a> Search<'a> {
             ));
         }
         if liars + crashes > 0 {
-            settings.push(format!("fault=[{}]", faults.join(", ")));
-            settings.push(format!("budget={}", liars + crashes));
+            settings.push(Edit::of_text("fault", format!("[{}]", faults.join(", "))));
+            settings.push(Edit::of_text("budget", liars + crashes));
         } else if self.axes.iter().any(|axis| [LIARS, CRASHES].contains(&axis.path.as_str())) {
-            settings.push("fault=[]".to_owned());
+            settings.push(Edit::new("fault", &json!([])));
         }
         settings
     }
@@ -290,11 +291,11 @@ impl<'a> Search<'a> {
 }
 
 /// The first point of the scenario with these settings. It expects only that its runs pass.
-fn load(args: &FrontierArgs, laid: &Overrides, settings: &[String]) -> Result<Scenario, Error> {
-    let mut overrides = laid.clone();
-    overrides.set.extend(SETTINGS.map(str::to_owned).into_iter().chain(settings.iter().cloned()));
+fn load(args: &FrontierArgs, laid: &Edits, settings: &[Edit]) -> Result<Scenario, Error> {
+    let mut edits = laid.clone();
+    edits.set.extend(SETTINGS.map(Edit::from).into_iter().chain(settings.iter().cloned()));
     let (mut scenarios, _) =
-        scenario::load(std::slice::from_ref(&args.scenario.scenario), &overrides, false)?;
+        scenario::open(std::slice::from_ref(&args.scenario.scenario), &edits, false)?;
     let mut scenario =
         scenarios.pop().ok_or_else(|| Error::Internal("a scenario without points".into()))?;
     scenario.points.truncate(1);

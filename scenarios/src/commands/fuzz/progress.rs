@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use sim_core::time::Duration;
 
 use super::summary;
+use crate::arguments::Format;
 use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::Terminal;
-use crate::cli::Format;
 use crate::debug::search::{Finding, Observer, Tally};
 
 /// A log gets a line after each so many per cent.

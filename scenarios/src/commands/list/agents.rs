@@ -2,13 +2,10 @@
 
 use serde_json::json;
 
+use crate::arguments::Format;
 use crate::base::error::Error;
 use crate::base::registry;
 use crate::base::terminal::{Terminal, aligned};
-use crate::cli::Format;
-
-/// The word of this topic, which the released list of topics cannot get.
-pub(crate) const TOPIC: &str = "agents";
 
 /// A need, the coordinator for it, and related use cases.
 const NEEDS: [[&str; 3]; 9] = [
@@ -42,7 +39,7 @@ pub(crate) fn list(format: Format, terminal: &mut Terminal) -> Result<u8, Error>
         let rows = NEEDS.map(|[need, coordinator, related]| {
             json!({ "need": need, "coordinator": coordinator, "related": Vec::from_iter(related.split(", ")) })
         });
-        return terminal.document(&json!({ "schema": "synod.list/1", TOPIC: rows })).map(|()| 0);
+        return terminal.document(&json!({ "schema": "synod.list/1", "agents": rows })).map(|()| 0);
     }
 
     let header = ["agents need to", "coordinator", "see also"];

@@ -28,6 +28,16 @@ impl Layout {
         Ok(Self { name: name.map_or_else(|| parts.join(","), str::to_owned), parts })
     }
 
+    /// The word of a review that has only this layout.
+    pub(super) fn word(&self) -> String {
+        let parts = self.parts.join(",");
+        if self.name == parts {
+            format!("layouts={parts}")
+        } else {
+            format!("layouts={}={parts}", self.name)
+        }
+    }
+
     /// So many nodes, as evenly as possible over one to three regions.
     pub(super) fn spread(nodes: u32, regions: u32) -> Self {
         let parts = (0..regions)

@@ -5,6 +5,7 @@ use std::path::Path;
 use reports::page::Writer;
 use reports::plot::{Frame, Picture, run};
 
+use super::ReviewArgs;
 use super::folder::ReviewFolder;
 use super::grid::{Cell, Grid, Outage};
 use super::{screen, slide};
@@ -12,7 +13,6 @@ use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::base::{registry, text_file};
-use crate::cli::SweepArgs;
 use crate::debug::course::Recorder;
 use crate::findings::pictured;
 use crate::load::identity::identity;
@@ -23,7 +23,7 @@ use crate::output::{deployment, figure, outcome};
 /// Writes the chart if one is asked for, and the page unless it is not.
 pub(super) fn write(
     grid: &Grid<'_>,
-    args: &SweepArgs,
+    args: &ReviewArgs,
     terminal: &mut Terminal,
 ) -> Result<(), Error> {
     let chart = slide::chart(grid, &grid.rows);
@@ -33,7 +33,7 @@ pub(super) fn write(
         figure::save(file, &chart.picture("review", slide)?.expect("a grid has cells"))?;
         terminal.wrote("chart", file)?;
     }
-    if args.ending.no_figures {
+    if args.no_figures {
         return Ok(());
     }
 

@@ -1,7 +1,5 @@
 //! The words that only a review has: its layouts, failures and limits.
 
-use std::ffi::OsString;
-
 use sim_core::time::Duration;
 
 use super::layout::Layout;
@@ -12,7 +10,7 @@ use crate::base::numbers::spoken;
 use crate::load::expect::{as_written, limits};
 use crate::load::limit;
 use crate::load::open::outlasted_by;
-use crate::output::progress::repeatable;
+use crate::output::progress::arguments;
 use crate::systems::deployment::Deployment;
 
 pub(super) const EXAMPLE: &str =
@@ -96,9 +94,11 @@ pub(super) fn phrase(statistic: &str, millis: f64) -> String {
 }
 
 #[derive(Clone)]
-pub(crate) struct Request {
+pub(super) struct Request {
     /// The line that repeats it, for a shell.
     pub(super) command: String,
+    /// Its own words, apart from the layouts.
+    pub(super) words: Vec<String>,
     /// The plain words that change the system.
     pub(super) settings: Vec<String>,
     pub(super) layouts: Option<Vec<Layout>>,
@@ -117,11 +117,12 @@ pub(crate) struct Request {
 }
 
 impl Request {
-    /// Takes its words out of a command line, whose plain words are at these places.
-    pub(crate) fn take_from(words: &mut Vec<OsString>, plain: &[usize]) -> Result<Self, Error> {
-        let typed = Vec::from_iter(repeatable(words[1..].to_vec()).iter().map(|word| quoted(word)));
+    /// Takes its own words out of those of the command.
+    pub(super) fn take_from(words: &mut Vec<String>) -> Result<Self, Error> {
+        let typed = Vec::from_iter(arguments().iter().map(|word| quoted(word)));
         let mut request = Self {
             command: format!("{} {}", crate::base::registry::program(), typed.join(" ")),
+            words: Vec::new(),
             layouts: None,
             settings: Vec::new(),
             failures: Failure::ALL[..4].iter().map(|(_, failure)| *failure).collect(),
@@ -134,29 +135,28 @@ impl Request {
             write: None,
         };
 
-        let (mut taken, mut first_file) = (0, None);
-        for place in plain {
-            let word = words[place - taken].to_string_lossy().into_owned();
+        let mut first_file: Option<usize> = None;
+        for word in std::mem::take(words) {
+            let invalid = |reason| usage(format!("invalid `{}`: {reason}", clean(&word)), EXAMPLE);
             if std::path::Path::new(&word).is_file() {
-                // The files of one cluster are read together.
                 request.settings.push(clean(&word));
-                let first = *first_file.get_or_insert(place - taken);
-                if first < place - taken {
-                    words[first].push(format!("{}{word}", crate::load::system_file::AND));
-                    words.remove(place - taken);
-                    taken += 1;
+                // The files of one cluster are read together.
+                if let Some(first) = first_file {
+                    words[first] += &format!("{}{word}", crate::load::system_file::AND);
+                    continue;
                 }
-            } else if request
-                .read(&word)
-                .map_err(|reason| usage(format!("invalid `{}`: {reason}", clean(&word)), EXAMPLE))?
-            {
-                words.remove(place - taken);
-                taken += 1;
+                first_file = Some(words.len());
+            } else if request.read(&word).map_err(invalid)? {
+                request.words.extend(
+                    (!word.trim_start().to_lowercase().starts_with("layout")).then_some(word),
+                );
+                continue;
             } else if word.contains(['=', '.']) && !word.starts_with("seeds=") {
                 request.settings.push(clean(&word));
             }
+            words.push(word);
         }
-        if taken == plain.len() {
+        if words.is_empty() {
             return Err(usage("a review needs a system".to_owned(), EXAMPLE));
         }
         Ok(request)

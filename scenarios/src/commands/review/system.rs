@@ -4,20 +4,20 @@ use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
 use sim_core::settings::Origin;
 
+use super::ReviewArgs;
 use super::cases::{self, Case, NO_FAILURE};
 use super::layout::Layout;
 use super::request::{EXAMPLE, Request, phrase};
 use super::usage;
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
-use crate::cli::SweepArgs;
 use crate::commands::honoured;
 use crate::load::defaults::schemas;
-use crate::load::layers::key_of;
 use crate::load::open::{Shard, outlasting};
-use crate::load::point::{Point, inline};
+use crate::load::point::Point;
 use crate::load::regions::LAYOUT;
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 use crate::load::written::{CommandDefault, Written};
 use crate::load::{pace, places};
 use crate::systems::deployment::{Deployment, MOST_IN_REVIEW, nodes};
@@ -50,7 +50,7 @@ fn counts_copies(path: &str) -> bool {
 
 pub(super) struct System<'a> {
     references: &'a [String],
-    overrides: Overrides,
+    edits: Edits,
     pub(super) written: Written,
     /// The number of copies that the command line gives a system with more machines than that.
     typed_copies: Option<u32>,
@@ -61,7 +61,7 @@ pub(super) struct System<'a> {
 /// A layout with all that makes its scenario.
 pub(super) struct Design {
     pub(super) layout: Layout,
-    pub(super) overrides: Overrides,
+    pub(super) edits: Edits,
     /// In the order of the points.
     pub(super) cases: Vec<Case>,
     /// The defaults of a review that the user left as they are, in words.
@@ -73,12 +73,12 @@ pub(super) struct Design {
 
 impl Design {
     fn set(&mut self, path: &str, value: &Json) {
-        self.overrides.set.push(format!("{path}={}", inline(value)));
+        self.edits.add(path, value);
     }
 }
 
-fn load(references: &[String], overrides: &Overrides) -> Result<Scenario, Error> {
-    let (mut scenarios, _) = scenario::load(references, overrides, Terminal::colours_errors())?;
+fn load(references: &[String], edits: &Edits) -> Result<Scenario, Error> {
+    let (mut scenarios, _) = scenario::open(references, edits, Terminal::colours_errors())?;
     Ok(scenarios.swap_remove(0))
 }
 
@@ -110,17 +110,17 @@ fn is_given(point: &Point, path: &str) -> bool {
 }
 
 impl<'a> System<'a> {
-    pub(super) fn read(args: &'a SweepArgs) -> Result<Self, Error> {
-        let overrides = args.laid.overrides();
-        let written = Written::read(&args.scenarios[0], &overrides)?;
+    pub(super) fn read(args: &'a ReviewArgs) -> Result<Self, Error> {
+        let edits = args.laid.edits();
+        let written = Written::read(&args.scenarios[0], &edits)?;
 
         // A server's file may have only a default, or a placeholder, for its number of copies.
         let has_file = written.has(ServerFile::KEY);
         let counts =
-            Vec::from_iter(overrides.set.iter().filter(|it| counts_copies(key_of(it))).cloned());
-        let own = Overrides {
-            set: if has_file { counts.clone() } else { Vec::new() },
-            ..Overrides::default()
+            Vec::from_iter(edits.set.iter().filter(|it| counts_copies(it.path())).cloned());
+        let own = Edits {
+            line: edits.line.clone(),
+            ..Edits::of(counts.iter().filter(|_| has_file).cloned())
         };
         let mut points =
             scenario::probe(&args.scenarios[0], &own, Terminal::colours_errors())?.points;
@@ -131,11 +131,11 @@ impl<'a> System<'a> {
             ));
         }
         let alone = points.swap_remove(0);
-        let factor = counts.iter().rfind(|it| key_of(it) != COPIES[0]);
+        let factor = counts.iter().rfind(|it| it.path() != COPIES[0]);
         let typed_copies = factor
             .filter(|_| alone.derived.system.is_some_and(|system| system.has_shards))
-            .and_then(|it| it.rsplit_once('=')?.1.trim_matches('"').parse().ok());
-        let system = Self { references: &args.scenarios, written, overrides, typed_copies, alone };
+            .and_then(|it| it.value().trim_matches('"').parse().ok());
+        let system = Self { references: &args.scenarios, written, edits, typed_copies, alone };
 
         let entry = system.alone.entry;
         if !["log", "kv", "register"].contains(&entry.problem) {
@@ -148,7 +148,7 @@ impl<'a> System<'a> {
         let typed = COPIES
             .into_iter()
             .find(|it| system.written.is_typed(it))
-            .or(counts.first().map(|it| key_of(it)))
+            .or(counts.first().map(Edit::path))
             .filter(|_| !has_file && typed_copies.is_none());
         let reserved = RESERVED.into_iter().find(|(path, _)| system.written.has(path));
         if let Some((path, instead)) = typed.map(|path| (path, BY_LAYOUTS)).or(reserved) {
@@ -318,7 +318,7 @@ impl<'a> System<'a> {
 
         let mut design = Design {
             layout: layout.clone(),
-            overrides: self.overrides.clone(),
+            edits: self.edits.clone(),
             cases: Vec::new(),
             assumed: Vec::new(),
             has_reads: false,
@@ -326,7 +326,7 @@ impl<'a> System<'a> {
         };
         self.place(&mut design, &deployment, request);
         self.assume(&mut design, &deployment);
-        let healthy = load(self.references, &design.overrides)?;
+        let healthy = load(self.references, &design.edits)?;
 
         let point = &healthy.points[0];
         design.has_reads =
@@ -351,7 +351,7 @@ impl<'a> System<'a> {
             design.set("append.expect", &expected.into());
         }
 
-        let mut scenario = load(self.references, &design.overrides)?;
+        let mut scenario = load(self.references, &design.edits)?;
         assert_eq!(scenario.points.len(), design.cases.len(), "each case is one point");
         if let Some(terminal) = terminal {
             crate::commands::announce(&scenario, terminal);
@@ -388,7 +388,7 @@ impl<'a> System<'a> {
         }
 
         if layout.regions.len() == 1 {
-            design.overrides.set.retain(|argument| key_of(argument) != ROUND_TRIP);
+            design.edits.set.retain(|argument| argument.path() != ROUND_TRIP);
         }
     }
 
@@ -415,6 +415,6 @@ impl<'a> System<'a> {
                 .push(default("workload.reads", json!("0%"), "").unless(&["workload.operations"]));
         }
 
-        design.assumed.extend(self.written.complete(&mut design.overrides, defaults));
+        design.assumed.extend(self.written.complete(&mut design.edits, defaults));
     }
 }

@@ -3,9 +3,10 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use crate::base::edit::{Edit, Edits};
 use crate::load::catalog::PROTOCOL;
 use crate::load::program::has_folder;
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Scenario};
 
 /// Several stages of a translation look at the scenario. Loading it may read large tables, so they share one copy.
 #[derive(Default)]
@@ -51,11 +52,10 @@ impl Baselines {
     }
 }
 
-/// A scenario with these arguments of `--set`. Standard input can be read only once, so that is left to the command.
-pub(crate) fn load(reference: &str, set: Vec<String>) -> Option<Scenario> {
+/// A scenario with these edits. Standard input can be read only once, so that is left to the command.
+pub(crate) fn load(reference: &str, set: Vec<Edit>) -> Option<Scenario> {
     if reference == "-" {
         return None;
     }
-    let overrides = Overrides { set, ..Overrides::default() };
-    scenario::probe(reference, &overrides, false).ok()
+    scenario::probe(reference, &Edits::of(set), false).ok()
 }

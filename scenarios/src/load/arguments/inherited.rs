@@ -1,15 +1,16 @@
 //! What the words of a command line do to the faults, the budget and the expectations of their scenario.
 //!
-//! All of it is written as `--set`, so that a stored sweep, a saved file and `trace` repeat it.
+//! All of it becomes edits, so that a stored sweep, a saved file and `trace` repeat it.
 
 use serde_json::{Map, Value as Json, json};
 use sim_core::fault::FaultKind;
 
 use crate::base::document::items;
-use crate::base::values::{inline, plain};
+use crate::base::edit::{Edit, Edits};
+use crate::base::values::plain;
 use crate::load::form::kind_of;
 use crate::load::mechanism;
-use crate::load::scenario::{Overrides, Scenario};
+use crate::load::scenario::Scenario;
 
 /// The scenario that words change.
 pub(crate) struct Inherited<'a> {
@@ -42,11 +43,7 @@ impl<'a> Inherited<'a> {
     }
 
     /// Sets the faults of the words. Returns the place of each in the list of faults.
-    pub(crate) fn place(
-        &mut self,
-        typed: &[&Map<String, Json>],
-        overrides: &mut Overrides,
-    ) -> Vec<usize> {
+    pub(crate) fn place(&mut self, typed: &[&Map<String, Json>], edits: &mut Edits) -> Vec<usize> {
         let typed: Vec<Json> = typed.iter().map(|keys| json!(keys)).collect();
         let first = self.scenario.and_then(|it| it.points.first());
         if !typed.is_empty()
@@ -57,10 +54,10 @@ impl<'a> Inherited<'a> {
             if typed.iter().all(|fault| kind_of(fault) != Some(FaultKind::Corrupt)) {
                 all.extend(self.attackers());
             }
-            overrides.set.push(format!("fault={}", inline(&json!(all))));
+            edits.add("fault", &json!(all));
             // Members that come and go are the fault of their use case.
             if first.is_some_and(|point| point.document().at("workload.turnover").is_some()) {
-                overrides.set.push("workload.turnover=0%".to_owned());
+                edits.set.push(Edit::of_text("workload.turnover", "0%"));
             }
             return (0..typed.len()).collect();
         }
@@ -97,17 +94,15 @@ impl<'a> Inherited<'a> {
             self.notes.push("this replaces the scenario's faults of the same kind".to_owned());
         }
         if let ([place], [fault], false) = (&replaced[..], &typed[..], ends_axis) {
-            overrides.set.push(format!("fault[{place}]={}", inline(fault)));
+            edits.add(&format!("fault[{place}]"), fault);
             return vec![*place];
         }
         if ends_axis || !replaced.is_empty() {
             let all: Json =
                 kept.iter().map(|at| &self.faults[*at]).chain(&typed).cloned().collect();
-            overrides.set.push(format!("fault={}", inline(&all)));
+            edits.add("fault", &all);
         } else {
-            overrides.set.extend(
-                typed.iter().map(|fault| format!("append.fault={}", inline(&json!([fault])))),
-            );
+            typed.iter().for_each(|fault| edits.add("append.fault", &json!([fault])));
         }
         (kept.len()..kept.len() + typed.len()).collect()
     }
@@ -119,7 +114,7 @@ impl<'a> Inherited<'a> {
 
     /// Treats the faults that are settings. The outage of a provider replaces the fault of a mechanism like any other.
     /// Loss describes the network, and leaves it. `paths` are those that the command line sets.
-    pub(crate) fn settle_own_fault(&mut self, paths: &[String], overrides: &mut Overrides) {
+    pub(crate) fn settle_own_fault(&mut self, paths: &[String], edits: &mut Edits) {
         let is_mechanism = self.scenario.is_some_and(|it| it.shown.starts_with(mechanism::PREFIX));
         let Some(own) = self
             .faults
@@ -131,7 +126,7 @@ impl<'a> Inherited<'a> {
         let has = |wanted: &str| paths.iter().any(|path| path == wanted);
 
         if has(crate::team::providers::DOWN) {
-            overrides.set.push(format!("fault={}", inline(&self.attackers().collect())));
+            edits.add("fault", &self.attackers().collect());
         } else if has("network.loss") && kind_of(own) != Some(FaultKind::Corrupt) {
             self.notes.push(format!(
                 "the use case also has: {}; for the loss alone, add faults=none",
@@ -141,26 +136,26 @@ impl<'a> Inherited<'a> {
     }
 
     /// Lifts a budget that was written for other faults. `paths` are those that the command line sets.
-    pub(crate) fn lift_budget(&mut self, paths: &[String], overrides: &mut Overrides) {
+    pub(crate) fn lift_budget(&mut self, paths: &[String], edits: &mut Edits) {
         let Some(scenario) = self.scenario else { return };
         let has_budget =
             scenario.points.iter().any(|point| point.simulation.setup().budget.is_some());
         let sets_budget = paths.iter().any(|path| path == "budget");
         if has_budget && !sets_budget && paths.iter().any(|path| is_of_faults(path)) {
-            overrides.set.push("budget=none".to_owned());
+            edits.set.push(Edit::of_text("budget", "none"));
             self.notes.push("the scenario's `budget` is lifted".to_owned());
         }
     }
 
     /// Drops an expected failure that needs other nodes or faults. `paths` are those that plain words set.
-    pub(crate) fn drop_expected_failure(&mut self, paths: &[String], overrides: &mut Overrides) {
+    pub(crate) fn drop_expected_failure(&mut self, paths: &[String], edits: &mut Edits) {
         let Some(scenario) = self.scenario else { return };
         let is_changed = paths.iter().any(|path| {
             is_of_faults(path) || ["protocol.nodes", "team", "tolerates"].contains(&path.as_str())
         });
         let expects_failure = scenario.expectations.iter().any(|it| it.claim.is_failure());
         if self.is_built_in && is_changed && expects_failure {
-            overrides.set.push("expect_failure=false".to_owned());
+            edits.add("expect_failure", &json!(false));
             self.notes.push(
                 "the scenario expects a failure only with its own nodes and faults".to_owned(),
             );

@@ -83,8 +83,7 @@ pub(super) fn open_template(draft: &mut Draft<scenario::Context<'_>>) -> Step {
         take(&mut draft.root, crate::load::mechanism::KEY);
     }
     let typed = |key: &str| {
-        let mut set = draft.context.set.iter().rev().filter_map(|it| it.split_once('='));
-        let (_, value) = set.find(|(path, _)| *path == key)?;
+        let value = draft.context.set.iter().rfind(|edit| edit.path() == key)?.value();
         Some(toml::from_str::<Json>(&format!("it = {value}")).ok()?["it"].take())
     };
     let value =

@@ -10,6 +10,7 @@ use super::file::{append, unify_names};
 use super::{Draft, LayerError, SCENARIO, Step};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{at_mut, entry_mut, merge, splice, take};
+use crate::base::edit::Edit;
 use crate::base::registry;
 use crate::base::setting_names::stored;
 use crate::base::sources::Sources;
@@ -24,8 +25,7 @@ use crate::team::{NODES, TEAM};
 /// What the passes over a scenario know.
 pub(crate) struct Context<'a> {
     pub(crate) profile: Option<&'a str>,
-    /// The arguments of `--set`.
-    pub(crate) set: &'a [String],
+    pub(crate) set: &'a [Edit],
     /// The folder of its file.
     pub(crate) folder: Option<&'a Path>,
     /// Whether it is, or extends, the default scenario of a protocol.
@@ -55,8 +55,8 @@ pub(super) fn merge_profile(draft: &mut Draft<Context<'_>>) -> Step {
 
 pub(super) fn merge_command_line(draft: &mut Draft<Context<'_>>) -> Step {
     let Context { set, sources, find, .. } = &mut draft.context;
-    for argument in *set {
-        apply_set(&mut draft.root, argument, sources, &mut draft.errors);
+    for edit in *set {
+        apply_edit(&mut draft.root, edit, sources, &mut draft.errors);
         machines::lift(&mut draft.root);
     }
     data::read_later(&mut draft.root, None, find, sources)?;
@@ -164,7 +164,16 @@ pub fn apply_set(
     sources: &mut Sources,
     errors: &mut Vec<Diagnostic>,
 ) {
-    let source = sources.add("--set", argument);
+    apply_edit(root, &argument.into(), sources, errors);
+}
+
+pub(crate) fn apply_edit(
+    root: &mut Settings,
+    edit: &Edit,
+    sources: &mut Sources,
+    errors: &mut Vec<Diagnostic>,
+) {
+    let (source, argument) = (sources.add_edit("--set", edit), edit.to_string());
     let Some((path, _)) = argument.split_once('=') else {
         let origin = sources.place(source, 0..argument.len());
         let error = Diagnostic::new("E0105", "`--set` needs a key and a value", origin);
@@ -172,8 +181,8 @@ pub fn apply_set(
         return;
     };
     let key = sources.place(source, 0..path.len());
-    let value = argument[path.len() + 1..].trim().trim_matches('"');
-    match stored(path.trim()) {
+    let value = edit.value().trim().trim_matches('"');
+    match edit.path() {
         "protocol.kind" => narrow_protocols(root, &|kind| kind == value),
         // A planted bug belongs to one protocol or a few.
         "protocol.mutant" => {
@@ -185,7 +194,7 @@ pub fn apply_set(
         _ => {}
     }
     let result = match sources.parse_value(source, path.len() + 1..argument.len()) {
-        Ok(value) => splice(root, stored(path.trim()), key, value),
+        Ok(value) => splice(root, edit.path(), key, value),
         Err(more) => return errors.extend(more),
     };
     if let Err(reason) = result {

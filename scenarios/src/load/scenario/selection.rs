@@ -9,11 +9,10 @@ use sim_core::settings::{Settings, Value};
 use super::Scenario;
 use crate::base::diagnostic::{Diagnostic, clean, did_you_mean, nearest, quoted};
 use crate::base::document::{items, text_of};
+use crate::base::edit::Edit;
 use crate::base::error::Error;
-use crate::base::values::inline;
 use crate::load::expect::Claim;
 use crate::load::identity::{identity, is_called};
-use crate::load::layers::key_of;
 use crate::load::point::Point;
 use crate::load::scenario::listed::KIND;
 
@@ -22,14 +21,14 @@ pub(crate) const ONLY: &str = "sweep.only";
 /// The most identities that an error lists.
 const LISTED: usize = 20;
 
-/// The `--set` that selects these configurations.
-pub(crate) fn setting(names: &[String]) -> String {
-    format!("{ONLY}={}", inline(&json!(names)))
+/// The edit that selects these configurations.
+pub(crate) fn setting(names: &[String]) -> Edit {
+    Edit::new(ONLY, &json!(names))
 }
 
-/// The names in a `--set`, if it is such a selection.
-pub(crate) fn names_in(argument: &str) -> Option<Vec<String>> {
-    let (_, value) = argument.split_once('=').filter(|_| key_of(argument) == ONLY)?;
+/// The names in an edit, if it is such a selection.
+pub(crate) fn names_in(edit: &Edit) -> Option<Vec<String>> {
+    let value = (edit.path() == ONLY).then(|| edit.value())?;
     let table: toml::Table = format!("names = {value}").parse().ok()?;
     table.get("names")?.clone().try_into().ok()
 }

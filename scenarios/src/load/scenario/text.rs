@@ -2,9 +2,10 @@
 
 use sim_core::settings::{Origin, Settings, Value};
 
-use super::{Files, Overrides, Profiles, Scenario, read, selection, written};
+use super::{Files, Profiles, Scenario, read, selection, written};
 use crate::base::diagnostic::{Diagnostic, draw};
 use crate::base::document::text_of;
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::sources::Sources;
 use crate::load::catalog::{self, Found};
@@ -37,12 +38,12 @@ pub(crate) fn as_if_in(file: &std::path::Path, text: &str) -> Option<Scenario> {
     let (shown, stem) = (file.display().to_string(), "scenario".to_owned());
     let folder = Some(file.parent().unwrap_or("".as_ref()).to_owned());
     let found = Found { shown, stem, text: text.to_owned(), folder };
-    let (mut sources, mut overrides) = (Sources::default(), Overrides::default());
+    let (mut sources, mut edits) = (Sources::default(), Edits::default());
     let files = Files::Unwritten(&found);
-    let mut scenario = [read("", files, &overrides, Profiles::Everywhere, &mut sources).ok()?];
-    let again = |_, _: &Scenario, timing: String| {
-        overrides.set = vec![timing];
-        read("", files, &overrides, Profiles::Everywhere, &mut sources)
+    let mut scenario = [read("", files, &edits, Profiles::Everywhere, &mut sources).ok()?];
+    let again = |_, _: &Scenario, timing| {
+        edits.set = vec![timing];
+        read("", files, &edits, Profiles::Everywhere, &mut sources)
     };
     super::share_timing(&mut scenario, again).ok()?;
     let [scenario] = scenario;
@@ -62,7 +63,7 @@ fn of_source(shown: &str, text: &str, sources: &mut Sources) -> Result<Scenario,
         files.push(mechanism);
     }
     let kept = Files::Kept(&files);
-    read("-", kept, &Overrides::default(), Profiles::Everywhere, sources)
+    read("-", kept, &Edits::default(), Profiles::Everywhere, sources)
 }
 
 /// The text of a scenario without the keys that are not known here, and these keys. A text with all

@@ -6,6 +6,7 @@ use sim_core::outcome::Verdict;
 use super::differences::SideSettings;
 use super::run::{WITNESS, beyond};
 use super::saturation;
+use crate::base::edit::Edits;
 use crate::findings::saturation::curves;
 use sim_core::settings::Origin;
 
@@ -23,7 +24,6 @@ use crate::findings::table::Table;
 use crate::findings::{recorded, yearly};
 use crate::load::expect::Claim;
 use crate::load::point::Point;
-use crate::load::scenario::Overrides;
 use crate::output::answer::{Summary, checked};
 use crate::output::extra_runs::Checked;
 use crate::output::panels;
@@ -291,17 +291,17 @@ pub(crate) fn next(
     findings: &Findings<'_>,
     cause: Option<&Failure>,
     dir: &str,
-    overrides: &Overrides,
+    edits: &Edits,
 ) -> String {
     let plan = findings.plan;
     let trace = |run: u64| format!("trace {dir} --run {run}");
-    let again = typed(plan.scenarios.iter().map(|scenario| &scenario.reference), overrides);
+    let again = typed(plan.scenarios.iter().map(|scenario| &scenario.reference), edits);
     if plan.points.iter().any(|point| !point.simulation.is_repeatable()) {
         let (point, seed) = cause.map_or((0, 0), |failure| (failure.point, failure.seed));
-        let overrides = Overrides { over: Vec::new(), ..overrides.clone() };
+        let edits = Edits { over: Vec::new(), ..edits.clone() };
         let owner = (0..plan.scenarios.len()).find(|at| plan.range(*at).contains(&point));
         let scenario = &plan.scenarios[owner.expect("every point belongs to a scenario")];
-        let words = typed([&scenario.reference].into_iter(), &overrides);
+        let words = typed([&scenario.reference].into_iter(), &edits);
         return format!("trace {words} --seed {seed}");
     }
     if let Some(failure) = cause {

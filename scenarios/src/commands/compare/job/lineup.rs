@@ -8,14 +8,13 @@ use sim_core::time::Duration;
 
 use super::{HELP, Job, load};
 use crate::base::diagnostic::{clean, clipped};
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::values::{settings, text};
 use crate::findings::panels::is_for_choosing;
-use crate::load::layers::key_of;
 use crate::load::opinions;
 use crate::load::point::Point;
-use crate::load::scenario::Overrides;
 use crate::load::use_case::JOBS;
 use crate::load::written::{CommandDefault, Written};
 use crate::study::figure::RUNS_TO_RANK;
@@ -51,7 +50,7 @@ pub(super) struct Lineup {
     pub(super) job: Job,
     pub(super) team: Team,
     /// What all coordinators share of the user's settings, and of those that were assumed.
-    pub(super) overrides: Overrides,
+    pub(super) edits: Edits,
     /// The user's settings for the coordinators that count ballots.
     pub(super) counting: Vec<(String, Json)>,
     /// The strategies that a liar tries.
@@ -70,20 +69,20 @@ pub(super) struct Lineup {
 }
 
 impl Lineup {
-    pub(super) fn read(job: Job, overrides: &Overrides, written: &Written) -> Result<Self, Error> {
+    pub(super) fn read(job: Job, edits: &Edits, written: &Written) -> Result<Self, Error> {
         let (_, mechanism) = JOBS[job as usize];
-        let (default, mut overrides) = (CommandDefault::new, overrides.clone());
+        let (default, mut edits) = (CommandDefault::new, edits.clone());
         if written.has("workload.answers") {
             // Otherwise a table is swept over panels and rules.
             let whole =
                 vec![default(PANEL, json!("all"), ""), default(RULE, json!("majority(all)"), "")];
-            written.complete(&mut overrides, whole);
+            written.complete(&mut edits, whole);
         }
 
         // Calls can fail only if they take time, so even a first look at the team needs that default.
         let thinking =
             || default("workload.thinking", json!(["10s..30s"]), "a model call takes 10–30 s");
-        let mut trial = overrides.clone();
+        let mut trial = edits.clone();
         written.complete(&mut trial, vec![thinking()]);
         let alone = load(mechanism, &trial)?.points.remove(0);
         let (agents, table) =
@@ -116,8 +115,8 @@ impl Lineup {
             defaults
                 .push(default("workload.truth.competence", json!(["80%"]), words).unless(&VIEWS));
         }
-        let assumed = written.complete(&mut overrides, defaults);
-        let point = load(mechanism, &overrides)?.points.remove(0);
+        let assumed = written.complete(&mut edits, defaults);
+        let point = load(mechanism, &edits)?.points.remove(0);
         let team = Team::read(&settings(&point.resolved()), point.entry, &mut Vec::new());
 
         let paths = OF_COUNTING.map(|key| format!("protocol.{key}"));
@@ -125,7 +124,7 @@ impl Lineup {
             .into_iter()
             .filter_map(|path| written.value(&path).map(|value| (path, value)))
             .collect();
-        overrides.set.retain(|it| key_of(it) == NODES || !key_of(it).starts_with("protocol."));
+        edits.set.retain(|it| it.path() == NODES || !it.path().starts_with("protocol."));
 
         let strategies = match (written.value(STRATEGY), job) {
             (Some(own), _) => vec![text(&own)],
@@ -139,7 +138,7 @@ impl Lineup {
         let mut lineup = Self {
             job,
             team,
-            overrides,
+            edits,
             counting,
             strategies,
             assumed,
@@ -156,7 +155,7 @@ impl Lineup {
                 default("workload.timeout", json!(beat * 10), ""),
                 default("patience", json!(beat * 200), ""),
             ];
-            written.complete(&mut lineup.overrides, times);
+            written.complete(&mut lineup.edits, times);
         }
         Ok(lineup)
     }

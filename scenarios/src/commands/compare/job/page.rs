@@ -7,10 +7,10 @@ use sim_core::digest::Digest;
 
 use super::grid::Grid;
 use super::{HELP, chart, frontier, screen};
+use crate::arguments::CompareArgs;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
-use crate::cli::CompareArgs;
 use crate::commands::compare::pictures;
 use crate::output::brief::{Brief, Story};
 use crate::output::figure;

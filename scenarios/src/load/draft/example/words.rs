@@ -7,11 +7,11 @@ use sim_core::time::DurationRange;
 
 use super::{ADAPT, EXAMPLE, Part};
 use crate::base::document::items;
+use crate::base::edit::Edit;
 use crate::base::setting_names::first_step;
-use crate::base::values::{inline, plain};
+use crate::base::values::plain;
 use crate::load::form::kind_of;
 use crate::load::grid::TOLERATES;
-use crate::load::layers::key_of;
 use crate::load::scenario::Scenario;
 use crate::load::use_case::{changes, has_size};
 use crate::load::word::{Word, agent_names};
@@ -20,18 +20,18 @@ use crate::team::names::services;
 use crate::team::{BY_AGENT, TEAM};
 
 /// Whether a command line asks for an example to be adapted: by `example` or `adapt`, or as a test.
-pub(crate) fn is_asked(meant: &[Word], flags: &[String], is_test: bool) -> bool {
+pub(crate) fn is_asked(meant: &[Word], flags: &[Edit], is_test: bool) -> bool {
     let is_key = |path: &str| [EXAMPLE, ADAPT].contains(&path);
     is_test
-        || flags.iter().any(|flag| is_key(key_of(flag)))
+        || flags.iter().any(|flag| is_key(flag.path()))
         || meant.iter().any(|word| matches!(word, Word::Setting { path, .. } if is_key(path)))
 }
 
 /// What becomes of an example.
 #[derive(Default)]
 pub(crate) struct Adaptation {
-    /// The `--set` that says so.
-    pub(crate) setting: Option<String>,
+    /// The edit that says so.
+    pub(crate) setting: Option<Edit>,
     /// Whether the command line has that setting already.
     pub(crate) is_typed: bool,
 }
@@ -41,15 +41,15 @@ pub(crate) struct Adaptation {
 pub(crate) fn adaptation(
     template: &Scenario,
     meant: &[Word],
-    flags: &[String],
+    flags: &[Edit],
     is_test: bool,
 ) -> Adaptation {
     let typed = meant.iter().filter_map(|word| match word {
-        Word::Setting { path, value } => Some(format!("{path}={value}")),
+        Word::Setting { path, value } => Some(Edit::of_text(path, value)),
         _ => None,
     });
     let mut all = flags.iter().cloned().chain(typed);
-    if let Some(setting) = all.rfind(|it| [EXAMPLE, ADAPT].contains(&key_of(it))) {
+    if let Some(setting) = all.rfind(|it| [EXAMPLE, ADAPT].contains(&it.path())) {
         return Adaptation { setting: Some(setting), is_typed: true };
     }
     let changing: Vec<&Word> = meant.iter().filter(|word| changes(template, word)).collect();
@@ -64,7 +64,7 @@ pub(crate) fn adaptation(
         parts.retain(|part| *part == Part::Agents || *part == Part::Times && waits);
     }
     Adaptation {
-        setting: (!parts.is_empty()).then(|| format!("{ADAPT}={}", inline(&json!(parts)))),
+        setting: (!parts.is_empty()).then(|| Edit::new(ADAPT, &json!(parts))),
         is_typed: false,
     }
 }

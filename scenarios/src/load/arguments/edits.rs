@@ -1,12 +1,14 @@
-//! Normalised arguments as those of `--set` and `--over`.
+//! Normalised arguments as edits.
+
+use std::ops::Range;
 
 use serde_json::{Value as Json, json};
 
 use super::Inherited;
+use crate::base::edit::{Edit, Edits, Origin, Part};
 use crate::base::setting_names::LISTS;
 use crate::load::grid::TOLERATES;
 use crate::load::point::inline;
-use crate::load::scenario::Overrides;
 use crate::load::word::{Word, is_varied};
 
 /// Lists of names, which stay text even where they look like numbers.
@@ -19,41 +21,61 @@ const NAMES: [&str; 6] = [
     "workload.opinions",
 ];
 
-pub(super) fn of(words: &[Word], inherited: &mut Inherited<'_>) -> Overrides {
-    let mut overrides = Overrides::default();
+/// Each word comes with its places in the typed line.
+pub(super) fn of(words: &[(Word, &[Range<usize>])], inherited: &mut Inherited<'_>) -> Edits {
+    let mut edits = Edits::default();
 
     // Faults come first, because a setting may change a key of one.
     let mut faults = Vec::new();
-    let mut axes_of_faults = Vec::new();
-    for word in words {
+    for (word, spans) in words {
         if let Word::Fault { keys, varied } = word {
-            faults.push(keys);
-            axes_of_faults.push(varied);
+            faults.push((keys, varied, *spans));
         }
     }
-    let places = inherited.place(&faults, &mut overrides);
+    let places = inherited.place(&Vec::from_iter(faults.iter().map(|it| it.0)), &mut edits);
     assert_eq!(places.len(), faults.len(), "each fault gets a place in the schedule");
+    for edit in &mut edits.set {
+        let (text, mut parts) = (edit.to_string(), Vec::new());
+        for (keys, _, spans) in &faults {
+            let table = inline(&json!(keys));
+            let span = text.find(&table).map(|start| start..start + table.len());
+            parts.extend(span.map(|span| Part { span, words: spans.to_vec() }));
+        }
+        edit.origin = Origin::Words(parts);
+    }
 
-    for word in words {
+    for (word, spans) in words {
         match word {
-            Word::Setting { path, value } => add_setting(path, value, &mut overrides),
+            Word::Setting { path, value } => {
+                let (edit, is_axis) = setting(path, value);
+                if is_axis { &mut edits.over } else { &mut edits.set }.push(typed(edit, spans));
+            }
             Word::Expectation { name, phrase } => {
-                overrides.set.push(format!("append.expect={}", inline(&json!([{ name: phrase }]))));
+                edits
+                    .set
+                    .push(typed(Edit::new("append.expect", &json!([{ name: phrase }])), spans));
             }
             Word::Key { key, .. } => unreachable!("`{key}` was not normalised"),
             Word::Fault { .. } | Word::Unused => {}
         }
     }
 
-    for (place, axes) in places.into_iter().zip(axes_of_faults) {
+    for (place, (_, axes, spans)) in places.into_iter().zip(faults) {
         for (key, values) in axes {
-            overrides.over.push(format!("fault[{place}].{key}={values}"));
+            edits.over.push(typed(Edit::of_text(&format!("fault[{place}].{key}"), values), spans));
         }
     }
-    overrides
+    edits
 }
 
-fn add_setting(path: &str, value: &str, overrides: &mut Overrides) {
+fn typed(mut edit: Edit, words: &[Range<usize>]) -> Edit {
+    edit.origin =
+        Origin::Words(vec![Part { span: 0..edit.to_string().len(), words: words.to_vec() }]);
+    edit
+}
+
+/// Also returns whether it is an axis.
+fn setting(path: &str, value: &str) -> (Edit, bool) {
     let mut value = value.to_owned();
     let mut is_axis = is_varied(&value) && path != "sweep.seeds" || path == TOLERATES;
 
@@ -67,8 +89,7 @@ fn add_setting(path: &str, value: &str, overrides: &mut Overrides) {
         value = lists.join(",");
     }
 
-    let arguments = if is_axis { &mut overrides.over } else { &mut overrides.set };
-    arguments.push(format!("{path}={value}"));
+    (Edit::of_text(path, value), is_axis)
 }
 
 fn item(path: &str, text: &str) -> Json {

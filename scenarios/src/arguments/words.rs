@@ -50,7 +50,7 @@ pub enum Export {
 }
 
 /// The kinds of step, as values of an option.
-pub(super) fn step_kinds() -> impl TypedValueParser<Value = StepKind> {
+pub(crate) fn step_kinds() -> impl TypedValueParser<Value = StepKind> {
     let values = StepKind::ALL.iter().map(|(_, word, help)| PossibleValue::new(*word).help(*help));
     PossibleValuesParser::new(values).map(|chosen| {
         let kind = StepKind::ALL.iter().find(|(_, word, _)| *word == chosen);
@@ -87,4 +87,27 @@ pub enum Topic {
     Bugs,
     /// Charts, and the tables and columns that they use.
     Charts,
+}
+
+/// A topic of `list`. The released [`Topic`] cannot get another.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Listing {
+    Topic(Topic),
+    Agents,
+}
+
+impl ValueEnum for Listing {
+    fn value_variants<'a>() -> &'a [Self] {
+        let topics = Topic::value_variants().iter().copied().map(Self::Topic);
+        Vec::from_iter(topics.chain([Self::Agents])).leak()
+    }
+
+    fn to_possible_value(&self) -> Option<PossibleValue> {
+        match self {
+            Self::Topic(topic) => topic.to_possible_value(),
+            Self::Agents => {
+                Some(PossibleValue::new("agents").help("Coordinators, by what a team needs"))
+            }
+        }
+    }
 }

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use clap::Command;
 
-use super::positionals;
+use super::places::{EVERYDAY, positionals};
 use crate::base::setting_names::SHORT;
 use crate::load::arguments::units::is_unit;
 use crate::load::point::entry;
@@ -64,11 +64,11 @@ fn joined(first: &str, next: &str) -> Option<String> {
 }
 
 /// The command line in the spelling that the short form reads.
-pub(crate) fn repaired(words: Vec<OsString>, command: &Command) -> Vec<OsString> {
+pub(super) fn repaired(words: Vec<OsString>, command: &Command) -> Vec<OsString> {
     let first = positionals(&words, 1, command).first().and_then(|at| words[*at].to_str());
-    let Some(chosen) = first.map(|first| {
-        command.find_subcommand(first).or_else(|| command.find_subcommand(super::EVERYDAY))
-    }) else {
+    let Some(chosen) = first
+        .map(|first| command.find_subcommand(first).or_else(|| command.find_subcommand(EVERYDAY)))
+    else {
         return words;
     };
     let Some(chosen) =
@@ -118,7 +118,7 @@ pub(crate) fn repaired(words: Vec<OsString>, command: &Command) -> Vec<OsString>
         _ => word,
     };
     let has_seed = chosen.get_arguments().any(|it| it.get_long() == Some("seed"))
-        || chosen.get_name() == super::EVERYDAY;
+        || chosen.get_name() == EVERYDAY;
     let as_option = |(word, is_plain): (OsString, bool)| match word.to_str() {
         Some(text) if is_plain && has_seed && text.starts_with("seed=") => {
             (format!("--{text}").into(), false)

@@ -10,13 +10,16 @@ use std::path::Path;
 use clap::Command;
 use sim_core::time::Duration;
 
-use super::{Baselines, chosen_command, positionals, repaired, vocabulary_of, write_out};
+use super::places::{chosen_command, positionals};
+use super::{Line, silent};
 use crate::base::diagnostic::{nearest, quoted};
 use crate::base::error::Error;
 use crate::base::registry;
-use crate::load::scenario::{self, Overrides};
+use crate::load::arguments::Baselines;
+use crate::load::scenario;
 use crate::load::vocabulary::Vocabulary;
 use crate::load::{form, phrase};
+use crate::short_form::vocabulary_of;
 use crate::systems;
 
 /// The most candidates that are loaded for one error.
@@ -30,15 +33,15 @@ const LONG_TIMES: [&str; 6] = ["at", "for", "every", "until", "duration", "lease
 
 /// A repaired command line.
 #[derive(Clone)]
-pub(crate) struct Suggestion {
+pub(super) struct Suggestion {
     words: Vec<String>,
     /// The key that replaced the first unknown one.
-    pub(crate) key: Option<String>,
+    pub(super) key: Option<String>,
 }
 
 impl Suggestion {
     /// The command, for a shell.
-    pub(crate) fn command(&self) -> String {
+    pub(super) fn command(&self) -> String {
         let words: Vec<String> = self.words[1..].iter().map(|word| quoted(word)).collect();
         format!("{} {}", registry::program(), words.join(" "))
     }
@@ -51,7 +54,7 @@ impl Suggestion {
 }
 
 /// The command line with the fewest repairs that loads, if one is found.
-pub(crate) fn suggest(words: &[OsString], error: &Error, command: &Command) -> Option<Suggestion> {
+pub(super) fn suggest(words: &[OsString], error: &Error, command: &Command) -> Option<Suggestion> {
     let words: Option<Vec<String>> = words.iter().map(|it| Some(it.to_str()?.to_owned())).collect();
     let typed = Suggestion { words: words?, key: None };
     // Standard input can be read only once, and `--faults` combines scenarios in a way of its own.
@@ -84,18 +87,9 @@ fn os_words(words: &[String]) -> Vec<OsString> {
 
 /// Reads a command line and its scenarios. Returns the text of the error.
 fn load(words: &[String], command: &Command) -> Result<(), String> {
-    let words = repaired(os_words(words), command);
-    let written = write_out(&words, command).map_err(|error| error.to_string())?;
-    let words = written.map_or(words, |written| written.words);
-    let matches = command.clone().try_get_matches_from(words).map_err(|_| String::new())?;
-    let (_, matches) = matches.subcommand().ok_or_else(String::new)?;
-    let texts = |id: &str| -> Vec<String> {
-        matches.try_get_many::<String>(id).ok().flatten().into_iter().flatten().cloned().collect()
-    };
-    let references = ["scenario", "scenarios", "paths", "sides"].map(texts).concat();
-    let overrides =
-        Overrides { set: texts("set"), over: texts("over"), profile: texts("profile").pop() };
-    scenario::load(&references, &overrides, false).map(drop).map_err(|error| error.to_string())
+    let mut line = Line::parse(os_words(words), command).map_err(|_| String::new())?;
+    let (references, edits) = line.read_words(&mut silent()).map_err(|error| error.to_string())?;
+    scenario::open(&references, &edits, false).map(drop).map_err(|error| error.to_string())
 }
 
 /// The lines that one repair makes of a line with this error, the most likely first.
