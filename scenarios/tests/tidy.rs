@@ -376,3 +376,87 @@ fn the_code_map_names_every_module() {
         }
     }
 }
+
+/// The code of the files below `scenarios/src`, without their tests and comments, by their paths there.
+fn code_of_scenarios() -> Vec<(String, String)> {
+    let mut all = Vec::new();
+    for (name, source) in sources() {
+        let Some(path) = name.strip_prefix("scenarios/src/") else { continue };
+        let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+        let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
+        if !path.ends_with("tests.rs") && !path.ends_with("released_words.rs") {
+            all.push((path.to_owned(), Vec::from_iter(lines).join("\n")));
+        }
+    }
+    all
+}
+
+/// The paths of settings that some code spells out: in a text, or as indices of a tree.
+fn literal_paths(code: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    for section in
+        "protocol workload network disk cost clock adversary sweep limits mechanism server_file"
+            .split(' ')
+    {
+        for rest in code.split(&format!("\"{section}.")).skip(1) {
+            let name = rest.split('"').next().unwrap_or_default();
+            if !name.is_empty() && name.chars().all(|c| c.is_ascii_lowercase() || "_.".contains(c))
+            {
+                found.push(format!("{section}.{name}"));
+            }
+        }
+        let indices = [
+            format!("[\"{section}\"]["),
+            format!("{section}[\""),
+            format!("resolved()[\"{section}"),
+        ];
+        found.extend(indices.into_iter().filter(|index| code.contains(index)));
+    }
+    found
+}
+
+/// A misspelt path would silently give no value.
+#[test]
+fn above_the_loader_keys_are_named_by_their_declarations() {
+    let above = ["commands/", "findings/", "debug/", "output/", "study/", "short_form"];
+    for (path, code) in code_of_scenarios() {
+        if above.iter().any(|folder| path.starts_with(folder)) {
+            assert_eq!(literal_paths(&code), [""; 0], "{path}: use a key of `base::key`");
+        }
+    }
+    assert_eq!(literal_paths(r#"has("workload.rate") && it["disk"]["sync"] == 1"#).len(), 2);
+}
+
+#[test]
+fn each_key_is_declared_once() {
+    let all = code_of_scenarios();
+    let (_, table) = all.iter().find(|(path, _)| path == "base/key.rs").expect("the declarations");
+    for key in literal_paths(table) {
+        assert_eq!(table.matches(&format!("\"{key}\"")).count(), 1, "{key}");
+        for (path, code) in &all {
+            assert!(!code.contains(&format!(": &str = \"{key}\";")), "{path} declares {key} again");
+        }
+    }
+}
+
+#[test]
+fn nothing_imports_the_released_command_line() {
+    for (path, code) in code_of_scenarios() {
+        let may_import = path.starts_with("compat/") || path == "lib.rs";
+        for name in ["compat::", "crate::cli::", "crate::command::"] {
+            assert!(may_import || !code.contains(name), "{path} uses `{name}`");
+        }
+    }
+}
+
+/// A new fact about a protocol is a field of its `Description`, so this may only fall.
+const MEMBERS_OF_PROTOCOL: usize = 78;
+
+#[test]
+fn the_trait_of_protocols_gets_no_further_member() {
+    let source = &sources()["sim-core/src/interface/protocol.rs"];
+    let body = source.split("pub trait Protocol").nth(1).and_then(|it| it.split("\n}\n").next());
+    let is_member =
+        |line: &&str| ["    const ", "    fn ", "    type "].iter().any(|it| line.starts_with(it));
+    assert_eq!(body.expect("the trait").lines().filter(is_member).count(), MEMBERS_OF_PROTOCOL);
+}

@@ -4,6 +4,7 @@ pub mod error;
 pub mod registry;
 pub mod stopwatch;
 pub(crate) mod pool;
+pub(crate) mod key;
 pub mod setting_names;
 pub(crate) mod edit;
 pub mod sources;

@@ -8,6 +8,7 @@ use crate::arguments::{ExploreArgs, Format};
 use crate::base::diagnostic::clean;
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::terminal::{Terminal, plural, wrapped};
 use crate::debug::explore::{Failure, Found, Task, search};
 use crate::debug::shrink::file_of;
@@ -243,9 +244,9 @@ fn written(point: &Point, seed: u64, failure: &Failure, bounds: &Bounds) -> Stri
     let name = clean(&point.scenario);
     root["name"] = json!(format!("{name}-order"));
     root["order"] = json!(failure.order);
-    root["sweep"] = json!({ "seeds": format!("{seed}..={seed}") });
+    root[key::SWEEP.path] = json!({ "seeds": format!("{seed}..={seed}") });
     let property = &failure.property;
-    root["expect"] = match property.as_str() {
+    root[key::EXPECT.path] = match property.as_str() {
         "" => json!([{ "verdict": "panicked" }]),
         _ if point.entry.properties.contains(&property.as_str()) => {
             json!([{ "property": property, "holds": false }])
@@ -263,19 +264,19 @@ fn written(point: &Point, seed: u64, failure: &Failure, bounds: &Bounds) -> Stri
 fn timeless(point: Point) -> Point {
     let mut root = point.resolved();
     let plain = [
-        ("cost", "receive", json!("0ms")),
-        ("cost", "request", json!("0ms")),
-        ("network", "fifo", json!(false)),
+        (key::RECEIVE.path, json!("0ms")),
+        (key::REQUEST.path, json!("0ms")),
+        (key::FIFO.path, json!(false)),
     ];
-    for (section, key, value) in plain {
-        if point.derived.assumed.iter().any(|it| it.path == format!("{section}.{key}")) {
-            root[section][key] = value;
+    for (path, value) in plain {
+        if point.derived.assumed.iter().any(|it| it.path == path) {
+            *key::slot(&mut root, path) = value;
         }
     }
     // Only a sync that takes time lets a crash come before it.
-    let lacks_sync = has_disk(&point) && point.document().at("disk.sync").is_none();
+    let lacks_sync = has_disk(&point) && !point.has(key::SYNC);
     if lacks_sync {
-        root["disk"]["sync"] = json!("1ms");
+        *key::SYNC.slot(&mut root) = json!("1ms");
     }
     let plain = (lacks_sync || !point.derived.assumed.is_empty()).then(|| {
         crate::load::point::build(&point.scenario, crate::load::point::settings(&root), Vec::new())

@@ -1,49 +1,20 @@
 //! The keys of a scenario that each command honours. Any other key that the user wrote gets a note.
 
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::base::numbers::and;
 use crate::base::registry::program;
 use crate::base::terminal::Terminal;
-use crate::load::curve::{CURVE, RATE};
+use crate::load::curve::RATE;
 use crate::load::scenario::Scenario;
 
-/// A group of keys that a command honours or ignores as a whole.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Topic {
-    /// The protocol, its load and its disks. Every command honours these.
-    System,
-    Timing,
-    Faults,
-    Seeds,
-    Axes,
-    Expectations,
-    Curve,
-    Sentences,
-    Yearly,
-    Charts,
-    Sides,
-}
-
+pub(super) use crate::base::key::Topic;
 use Topic::{
     Axes, Charts, Curve, Expectations, Faults, Seeds, Sentences, Sides, System, Timing, Yearly,
 };
 
-/// The keys of each topic but [`System`].
-const KEYS: [(Topic, &[&str]); 10] = [
-    (Timing, &["clock", "cost", "horizon", "linger", "network"]),
-    (Faults, &["budget", "fault"]),
-    (Seeds, &["sweep.seeds"]),
-    (Axes, &["sweep.draw", "sweep.exclude", "sweep.over"]),
-    (Expectations, &["expect", "known"]),
-    (Curve, &[CURVE]),
-    (Sentences, &["answer"]),
-    (Yearly, &["per_year"]),
-    (Charts, &["chart"]),
-    (Sides, &["sweep.sides"]),
-];
-
 /// A curve chooses these itself.
-const CHOSEN_BY_CURVES: [&str; 3] = [RATE, "workload.think", "sweep.draw"];
+const CHOSEN_BY_CURVES: [&str; 3] = [RATE, key::THINK.path, key::DRAW.path];
 
 /// A command, and the topics that it honours beside [`System`].
 #[derive(Clone, Copy)]
@@ -79,13 +50,16 @@ pub(super) const EXPLORE: Honoured = declare("explore", &[Seeds]);
 pub(super) const FRONTIER: Honoured = declare("frontier", &[Timing]);
 
 fn topic(key: &str) -> Topic {
-    KEYS.iter().find(|(_, keys)| keys.contains(&key)).map_or(System, |(topic, _)| *topic)
+    key::ALL.iter().find(|it| it.path == key).map_or(System, |it| it.topic)
 }
 
 /// The name of a key as people write it.
 fn shown(key: &str) -> String {
-    let name =
-        if key == "sweep.over" { "matrix" } else { crate::base::setting_names::short_setting(key) };
+    let name = if key == key::OVER.path {
+        "matrix"
+    } else {
+        crate::base::setting_names::short_setting(key)
+    };
     format!("`{name}`")
 }
 
@@ -144,17 +118,9 @@ impl Honoured {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::setting_names;
 
-    /// A new key must be given a topic, or be listed here.
     #[test]
-    fn every_key_has_a_topic() {
-        let mut keys = setting_names::KEYS.to_vec();
-        keys.retain(|key| topic(key) == System);
-        let of_system = "adapt adversary allow_unsafe append check compared corrections defaults delta disk edition \
-                         example expect_failure extends found gst limits liveness_timeout matrix mechanism name order patience profile \
-                         protocol recovery server_file sweep team template timing title workload";
-        assert_eq!(keys.join(" "), of_system);
-        assert!(KEYS.iter().all(|(topic, _)| SWEEP.has(*topic) || COMPARE.has(*topic)));
+    fn every_key_is_honoured_by_some_command() {
+        assert!(key::ALL.iter().all(|it| SWEEP.has(it.topic) || COMPARE.has(it.topic)));
     }
 }

@@ -9,6 +9,7 @@ use std::sync::atomic::AtomicBool;
 
 use crate::arguments::{Format, MergeArgs};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::terminal::Terminal;
 use crate::findings::evaluate::worst;
 use crate::runs::plan_file::{self, PlanFile};
@@ -215,9 +216,7 @@ fn common(folders: &[PathBuf]) -> Result<(PlanFile, Vec<String>), Error> {
 fn files_of(recipe: &PlanFile, dir: &Path) -> BTreeMap<String, String> {
     let first =
         recipe.plan_in(dir, None).ok().and_then(|plan| Some(plan.points.first()?.resolved()));
-    first
-        .and_then(|mut it| serde_json::from_value(it["protocol"]["files"].take()).ok())
-        .unwrap_or_default()
+    first.and_then(|it| serde_json::from_value(key::FILES.at(&it).clone()).ok()).unwrap_or_default()
 }
 
 /// Whether two folders hold runs of one experiment. Builds may call it by different ids; then this

@@ -26,6 +26,7 @@ use super::Words;
 use crate::arguments::{Format, KeepArgs, OverArgs, ThreadArgs};
 use crate::base::edit::Edit;
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::findings::status::Status;
@@ -132,7 +133,7 @@ pub(super) fn review(
         designs.push(design);
         scenarios.push(scenario);
     }
-    let chooses_seeds = args.seeds.is_none() && !system.written.has("sweep.seeds");
+    let chooses_seeds = args.seeds.is_none() && !system.written.has(key::SEEDS.path);
     let seeds = if chooses_seeds { Some(FIRST_SEEDS) } else { args.seeds.clone() };
     let study = grid::study(request, &designs, Plan::new(scenarios, seeds)?);
 

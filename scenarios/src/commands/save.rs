@@ -10,6 +10,7 @@ use sim_core::settings::{Origin, Settings};
 use crate::base::document::{splice, take};
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::base::setting_names::{SHORT, first_step, short_setting};
 use crate::base::sources::Sources;
@@ -78,7 +79,7 @@ pub(super) fn scenario(
             && laid.over.iter().all(|it| it.path() != axis.path)
     };
     let kept: Vec<Axis> = first.axes.iter().filter(is_kept).cloned().collect();
-    if sets_part && let Some(faults) = first.points[0].document().get("fault") {
+    if sets_part && let Some(faults) = first.points[0].document().get(key::FAULT.path) {
         let _ = splice(&mut root, "fault", Origin(0), faults.clone());
     }
     let is_written = |argument: &&Edit| sets_part && argument.path() == "append.fault";

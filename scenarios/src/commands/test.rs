@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::arguments::{Format, TestArgs};
 use crate::base::edit::Edits;
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::pool::pool;
 use crate::base::sources::Sources;
 use crate::base::stopwatch::Stopwatch;
@@ -72,7 +73,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
 
     // A sweep of a file that was searched is only for its limits.
     planned.retain(|(plan, _)| {
-        !machines::is_searched(plan) || plan.points[0].document().get("expect").is_some()
+        !machines::is_searched(plan) || plan.points[0].document().get(key::EXPECT.path).is_some()
     });
     let (studies, details): (Vec<Study>, Vec<Details>) =
         planned.into_iter().map(|(plan, details)| (Study::new(plan), details)).unzip();

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use crate::arguments::{Format, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::terminal::Terminal;
 use crate::debug::export::record::{self as page, Page};
 use crate::debug::reproduce::{TracedRun, uncaught};
@@ -190,8 +191,7 @@ fn record(
         stamps: &crate::output::caveat::stamps(point),
         outcome: &outcome,
     };
-    let mut own: Vec<String> =
-        serde_json::from_value(point.resolved()["workload"]["options"].take()).unwrap_or_default();
+    let mut own: Vec<String> = point.get(key::OPTIONS).unwrap_or_default();
     own.extend(scenario.title.iter().chain([&scenario.name]).cloned());
     own.extend(point.answers.iter().flat_map(|answers| answers.table().texts.clone()));
     write(&point.names().beside(&own).shown(&page::record(&page, &sections)), file, terminal)

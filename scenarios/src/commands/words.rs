@@ -4,6 +4,7 @@ use crate::arguments::{CompareArgs, OverArgs, ScenarioArgs, SweepArgs, TestArgs}
 use crate::base::diagnostic::clean;
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::terminal::{Terminal, wrapped};
 use crate::load::curve::CURVE;
 use crate::load::scenario::selection;
@@ -101,7 +102,7 @@ impl<'a> Words<'a> {
         }
         // Seeds that are named are all run.
         if let Some(quick) = self.quick {
-            *quick &= meaning.edits.set.iter().all(|edit| edit.path() != "sweep.seeds");
+            *quick &= meaning.edits.set.iter().all(|edit| edit.path() != key::SEEDS.path);
         }
 
         self.laid.set.extend(meaning.edits.set);

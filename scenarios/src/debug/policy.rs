@@ -5,6 +5,7 @@ use sim_core::simulation::Entry;
 use sim_core::target::Target;
 use sim_core::time::Duration;
 
+use crate::base::key;
 use crate::base::registry;
 use crate::load::point::Point;
 
@@ -60,7 +61,7 @@ impl Policy {
         ],
         on_request: &[Kind::Wipe, Kind::DiskLie, Kind::DiskFull, Kind::DiskFail],
         exits: &[KILL, RESET, STOP],
-        later_settings: &["protocol.tearing"],
+        later_settings: &[key::TEARING.path],
         sees_inside: false,
         aims_at_disk: true,
         allows_permanent_crashes: false,

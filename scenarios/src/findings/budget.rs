@@ -7,6 +7,7 @@ use records::guard::counted;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 
+use crate::base::key;
 use crate::base::terminal::ExtraRuns;
 use crate::load::point::{Point, build, settings};
 use crate::load::program::PROGRAM;
@@ -94,7 +95,7 @@ impl Budget {
 pub(super) fn variant(point: &Point, events: u64, change: impl FnOnce(&mut Json)) -> Option<Point> {
     let mut document = point.resolved();
     change(&mut document);
-    let limit = &mut document["limits"]["events"];
+    let limit = key::EVENTS.slot(&mut document);
     *limit = json!(limit.as_u64()?.min(events));
     build(&point.scenario, settings(&document), Vec::new()).ok()
 }

@@ -10,6 +10,7 @@ use sim_core::fault::FaultKind;
 use sim_core::meaning::{Better, Column, Described, steady};
 
 use super::harm::{has_default, meant};
+use crate::base::key;
 use crate::base::registry::meaning;
 use crate::load::limit::HEADINGS;
 use crate::load::phrase::{LONGEST_TAKEOVER, short_name};
@@ -80,8 +81,8 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
             .insert(0, Column::occasional("block interval", Described::BLOCK_INTERVAL.metric.name));
     }
     let is_benchmark = || {
-        let load = serde_json::json!(point.simulation.load());
-        !load["warm_up"].is_null() || !load["payload"].is_null()
+        let resolved = point.resolved();
+        !key::WARM_UP.at(&resolved).is_null() || !key::PAYLOAD.at(&resolved).is_null()
     };
     if point.entry.problem == "log" && point.simulation.signing().is_some() && is_benchmark() {
         columns.push(Column::occasional("finality", Described::FINALITY.metric.name));
@@ -151,7 +152,7 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         }
     }
     let abandoned = Described::ABANDONED_CALLS.metric.name;
-    if point.measures(abandoned) && point.document().at("workload.call_retries").is_some() {
+    if point.measures(abandoned) && point.has(key::CALL_RETRIES) {
         columns.insert(
             columns.len().min(1),
             Column::occasional("abandoned calls", abandoned).as_mean(),
@@ -371,7 +372,7 @@ fn options(sample: &[Observation], point: Option<&Point>, runs: u64) -> Vec<(Str
     let name = |index: usize| {
         let named = match recorded {
             Some(answers) => answers.table().texts.get(index).map(String::as_str),
-            None => resolved["workload"]["options"][index].as_str(),
+            None => key::OPTIONS.at(&resolved)[index].as_str(),
         };
         named.map_or_else(|| format!("option {index}"), str::to_owned)
     };

@@ -12,6 +12,7 @@ use super::outage::Waits;
 use super::ranking::{OVERLOADED, Ranking, Win, sample};
 use super::saturation::{Limit, expiring_timeout, limit};
 use super::sweep::Findings;
+use crate::base::key;
 use crate::base::registry::kind_of_answer;
 use crate::findings::comparison::{About, Row, Side, Wanted};
 use crate::findings::evaluate::watch::Watch;
@@ -182,8 +183,8 @@ pub(crate) fn rate(side: &Side, verdict: Verdict) -> Proportion {
 fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
     let Some(About { settings, .. }) = &side.about else { return false };
     // Lost messages also make a leader back off.
-    let is_lossless = settings["network"]["loss"] == "0%" && !side.points[point].0.contains("loss");
-    let is_fault_free = settings["fault"].as_array().is_none_or(Vec::is_empty)
+    let is_lossless = key::LOSS.at(settings) == "0%" && !side.points[point].0.contains("loss");
+    let is_fault_free = settings[key::FAULT.path].as_array().is_none_or(Vec::is_empty)
         && (is_lossless || side.points[point].0.contains("rate"));
     let requests = CensoredSample::new(sample(side, point, "ops_count")).median();
     let requests = requests.map_or(0.0, |median| median.value);

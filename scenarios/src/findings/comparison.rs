@@ -14,6 +14,7 @@ use serde_json::Value as Json;
 use sim_core::meaning::Better;
 
 use super::status::Status;
+use crate::base::key;
 use crate::base::registry::{self, kind_of_answer};
 use crate::load::expect::Stat;
 use crate::load::point::{Point, at};
@@ -72,7 +73,7 @@ impl About {
         Some(Self {
             problem: first.entry.problem,
             clients_on_network: first.entry.clients_on_network
-                || at(&first.resolved(), "workload.clients_at").is_some_and(|at| at == "network"),
+                || at(&first.resolved(), key::CLIENTS_AT.path).is_some_and(|at| at == "network"),
             survives,
             settings: first.resolved.clone(),
         })

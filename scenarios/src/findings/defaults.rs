@@ -4,20 +4,21 @@ use serde_json::{Value as Json, json};
 use sim_core::settings::Origin;
 use sim_core::time::{Duration, DurationRange};
 
+use crate::base::key;
 use crate::base::numbers::{short, spoken_range};
 use crate::load::point::{Point, at, text};
 
 /// Settings of every protocol, with their names in a sentence. They are tried first.
 const GENERAL: [(&str, &str); 9] = [
-    ("workload.timeout", "the client timeout"),
-    ("workload.rate", "the load"),
-    ("network.latency", "the network latency"),
-    ("disk.sync", "the fsync time"),
-    ("cost.receive", "the CPU time per message"),
-    ("workload.think", "the think time"),
-    ("workload.clients", "the number of clients"),
-    ("workload.keys", "the number of keys"),
-    ("workload.reads", "the share of reads"),
+    (key::TIMEOUT.path, "the client timeout"),
+    (key::RATE.path, "the load"),
+    (key::LATENCY.path, "the network latency"),
+    (key::SYNC.path, "the fsync time"),
+    (key::RECEIVE.path, "the CPU time per message"),
+    (key::THINK.path, "the think time"),
+    (key::CLIENTS.path, "the number of clients"),
+    (key::KEYS.path, "the number of keys"),
+    (key::READS.path, "the share of reads"),
 ];
 
 /// Numbers that say what is asked, or name a node: with another value it would be another question.
@@ -40,7 +41,7 @@ pub(super) fn open(point: &Point) -> Vec<String> {
     paths.retain(|path| {
         let is_written = document.at(path).is_some_and(|it| it.origin != Origin(0));
         let is_numeric = at(&resolved, path).is_some_and(|value| scaled(value, true).is_some());
-        is_numeric && !is_written && !(asks_once && path == "workload.clients")
+        is_numeric && !is_written && !(asks_once && path == key::CLIENTS.path)
     });
     paths
 }
@@ -76,8 +77,8 @@ pub(super) fn scaled(value: &Json, doubles: bool) -> Option<Json> {
 /// Sets a value in resolved settings.
 pub(super) fn set(resolved: &mut Json, path: &str, value: &Json) {
     // A request that costs what a message costs goes on doing so.
-    if path == "cost.receive" && resolved["cost"]["request"] == resolved["cost"]["receive"] {
-        resolved["cost"]["request"] = value.clone();
+    if path == key::RECEIVE.path && key::REQUEST.at(resolved) == key::RECEIVE.at(resolved) {
+        *key::REQUEST.slot(resolved) = value.clone();
     }
     if let Some((section, key)) = path.split_once('.') {
         resolved[section][key] = value.clone();

@@ -12,14 +12,13 @@ use super::compared::Compared;
 use super::ranking::Win;
 use super::sensitivity::{score, value};
 use super::{defaults, fault_free};
+use crate::base::key;
 use crate::load::pace::timeouts;
 use crate::load::point::{Point, at, text};
 use crate::runs::plan::Plan;
 
 /// The fewest and the most seeds on which equal values are tried.
 const SEEDS: [u64; 2] = [3, 10];
-
-const GROWTH: &str = "protocol.timeout_factor";
 
 /// Paths with their new values.
 type Changes = Vec<(String, Json)>;
@@ -118,10 +117,12 @@ fn shifts_by(
 /// Protocols differ in how their timeouts grow, so a comparison gives all the same growth. That choice must not decide it.
 fn constant_timeouts(points: [&Point; 2]) -> [Changes; 2] {
     let is_open = |point: &&Point| {
-        point.derived.assumed.iter().any(|it| it.path == GROWTH) && fault_free::has_faults(point)
+        point.derived.assumed.iter().any(|it| it.path == key::TIMEOUT_FACTOR.path)
+            && fault_free::has_faults(point)
     };
-    let changes =
-        Vec::from_iter(points.iter().all(is_open).then(|| (GROWTH.to_owned(), json!("none"))));
+    let changes = Vec::from_iter(
+        points.iter().all(is_open).then(|| (key::TIMEOUT_FACTOR.path.to_owned(), json!("none"))),
+    );
     [changes.clone(), changes]
 }
 
@@ -159,7 +160,7 @@ fn changes(own: &Point, other: &Point) -> Changes {
         open.iter().filter(|path| path.starts_with("protocol.") && other_open.contains(path));
     let mut pairs = Vec::from_iter(shared.map(|path| [path.clone(), path.clone()]));
     let timeout = |point: &Point, resolved: &Json, open: &[String]| {
-        let all = timeouts(point.entry, &resolved["protocol"]).into_iter();
+        let all = timeouts(point.entry, &resolved[key::PROTOCOL.path]).into_iter();
         all.map(|(key, _)| format!("protocol.{key}")).find(|path| open.contains(path))
     };
     if let Some(pair) = timeout(own, &ours, &open).zip(timeout(other, &theirs, &other_open))

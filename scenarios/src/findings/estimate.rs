@@ -12,6 +12,7 @@ use sim_core::places::of_place;
 use super::columns::{Cell, badness, is_all_zero};
 use super::outage::is_usually_without_outage;
 use super::overload::is_overloaded;
+use crate::base::key;
 use crate::load::expect::{Claim, Stat};
 use crate::load::point::Point;
 use crate::load::question::{expected, is_latency, usual};
@@ -45,9 +46,7 @@ pub(crate) fn meaningless(
     aggregate: &Aggregate,
 ) -> Option<&'static str> {
     let is_written = |key: &str| point.derived.given.iter().any(|it| it.path.starts_with(key));
-    if metric == "truth_error_units"
-        && is_written("workload.values")
-        && !is_written("workload.truth")
+    if metric == "truth_error_units" && is_written(key::VALUES.path) && !is_written(key::TRUTH.path)
     {
         return Some("no truth");
     }

@@ -16,6 +16,7 @@ use super::harm::{ABANDONED, Amount, MISSED_VETO, SPLIT_VIEWS, meant, of_setting
 use super::outage::{Apart, LostQuorum, Waits};
 use super::overload::is_overloaded;
 use super::table::{cell, needed};
+use crate::base::key;
 use crate::load::phrase::LONGEST_TAKEOVER;
 use crate::load::point::Point;
 
@@ -432,7 +433,7 @@ impl Runs<'_> {
         }
         if is_overloaded(point, aggregate) {
             // A rate that is varied stands in the label.
-            let rate = workload.rate.filter(|_| point.param("workload.rate").is_none());
+            let rate = workload.rate.filter(|_| point.param(key::RATE.path).is_none());
             return Some(Unserved::Overloaded {
                 rate,
                 refuses: crate::runs::backlog::are_many(requests.refused, requests.answered),

@@ -10,6 +10,7 @@ use sim_core::outcome::Measure;
 use sim_core::providers::Providers;
 
 use super::budget::variant;
+use crate::base::key;
 use crate::load::point::Point;
 use crate::team::providers;
 
@@ -37,9 +38,9 @@ pub(super) fn waits(point: &Point) -> Option<[f64; 2]> {
 
         let nodes = u64::from(simulation.setup().nodes.min(100));
         let without = variant(point, EVENTS + EVENTS_OF_PAIR * nodes * nodes, |document| {
-            document["fault"] = json!([]);
-            document["network"]["loss"] = json!("0%");
-            if let Some(workload) = document["workload"].as_object_mut() {
+            document[key::FAULT.path] = json!([]);
+            *key::LOSS.slot(document) = json!("0%");
+            if let Some(workload) = document[key::WORKLOAD.path].as_object_mut() {
                 workload.retain(|key, _| !Providers::NAMES.contains(&key.as_str()));
             }
         })?;

@@ -12,6 +12,7 @@ use sim_core::harm::{Count, Harm};
 use sim_core::meaning::Described;
 use sim_core::time::Duration;
 
+use crate::base::key;
 use crate::load::opinions::vetoed_options;
 use crate::load::point::Point;
 
@@ -43,9 +44,7 @@ pub(super) fn of_settings(point: &Point) -> Option<&'static Harm> {
         let config = json!(point.simulation.config());
         return config["rule"].as_str()?.contains("veto(").then_some(&MISSED_VETO);
     }
-    if point.measures(Described::ABANDONED_CALLS.metric.name)
-        && point.document().at("workload.call_retries").is_some()
-    {
+    if point.measures(Described::ABANDONED_CALLS.metric.name) && point.has(key::CALL_RETRIES) {
         return Some(&ABANDONED);
     }
     let faults = &point.simulation.setup().faults;
@@ -89,10 +88,10 @@ impl Amount {
             }
             // Any change takes a period to spread.
             Count::Sizes(_) if harm.metric == Some(VIEWS_UNEQUAL) => {
-                let period = point.resolved()["protocol"]["period"].take();
+                let period = key::PERIOD.slot(&mut point.resolved()).take();
                 serde_json::from_value::<Duration>(period).ok()?.as_millis_f64()
             }
-            Count::Above(_, key) => point.resolved()["workload"][key].as_f64()?,
+            Count::Above(_, key) => point.resolved()[key::WORKLOAD.path][key].as_f64()?,
             _ => 0.0,
         };
         let is_hit = |seen: &&Observation| match harm.count {
@@ -119,11 +118,10 @@ impl Amount {
 
 /// Whether an option holds where a vote stays open.
 pub(crate) fn has_default(point: &Point) -> bool {
-    const PATH: &str = "workload.default";
-    let is_assumed = point.derived.assumed.iter().any(|it| it.path == PATH);
+    let is_assumed = point.derived.assumed.iter().any(|it| it.path == key::DEFAULT.path);
     point.is_vote()
-        && (point.document().at(PATH).is_some() || is_assumed)
-        && point.derived.dropped.iter().all(|it| it.setting != PATH)
+        && (point.document().at(key::DEFAULT.path).is_some() || is_assumed)
+        && point.derived.dropped.iter().all(|it| it.setting != key::DEFAULT.path)
 }
 
 /// What the count of a harm means under the faults and the guarantees of a point.

@@ -8,6 +8,7 @@ use sim_core::outcome::{Measure, Verdict};
 use super::budget::{Budget, cost, variant};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::edit::{Edit, Edits};
+use crate::base::key;
 use crate::base::terminal::SHOWN;
 use crate::base::values::at;
 use crate::load::point::{Point, plain};
@@ -28,7 +29,7 @@ const SIMULATED: [&str; 9] = [
 ];
 /// What is simulated, or only names it, and is no setting to be left out.
 const SUBJECTS: [&str; 5] =
-    ["workload.options", "protocol.label", "protocol.kind", "protocol.nodes", "protocol.mutant"];
+    [key::OPTIONS.path, key::LABEL.path, key::KIND.path, key::NODES.path, key::MUTANT.path];
 
 /// The fewest seeds that are repeated. Short runs get more, up to this cost: a setting may matter in few of them.
 const SEEDS: u64 = 3;

@@ -7,6 +7,7 @@ use sim_core::fault::FaultKind;
 use sim_core::outcome::{Judgement, OutOfUse, Outcome, PropertyOutcome};
 use sim_core::target::{Target, Targets};
 
+use crate::base::key;
 use crate::load::point::Point;
 use crate::load::tolerance::Tolerance;
 use crate::runs::plan::Plan;
@@ -89,13 +90,12 @@ pub(crate) fn blame(point: &Point, out: OutOfUse) -> Option<String> {
 
 /// The quorums of a store that the nodes left cannot form, where each node has a copy.
 fn missed_quorum(point: &Point, left: u32) -> Option<String> {
-    let settings = &point.resolved()["protocol"];
-    if settings["copies"] != point.simulation.setup().nodes {
+    if point.get(key::COPIES) != Some(point.simulation.setup().nodes.into()) {
         return None;
     }
     let mut missed = Vec::new();
-    for kind in ["read", "write"] {
-        let size = settings[format!("{kind}_quorum")].as_u64()?;
+    for (kind, key) in [("read", key::READ_QUORUM), ("write", key::WRITE_QUORUM)] {
+        let size = key.at(&point.resolved()).as_u64()?;
         missed.extend((size > u64::from(left)).then(|| format!("no {kind} quorum of {size}")));
     }
     let nodes =
@@ -207,9 +207,7 @@ pub(crate) fn lost_quorum(point: &Point) -> Option<(u32, u32)> {
     let out = size(targets, point)?;
     let is_cut = matches!(spec.fault, Fault::Partition { .. });
     let left = if is_cut { out.max(cluster.n - out) } else { cluster.n - out };
-    let quorum = simulation
-        .quorum_size()
-        .filter(|_| point.resolved()["protocol"]["voting_power"].is_null())?;
+    let quorum = simulation.quorum_size().filter(|_| point.get(key::VOTING_POWER).is_none())?;
     let is_struck = setup.budget.is_none() && !spec.tolerated;
     (is_struck && left < quorum).then_some((left, quorum))
 }

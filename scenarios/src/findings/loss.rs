@@ -7,6 +7,7 @@ use sim_core::placement::Placement;
 use sim_core::target::Target;
 use sim_core::time::Duration;
 
+use crate::base::key;
 use crate::load::copies::{Copies, Nodes, leader};
 use crate::load::point::Point;
 
@@ -153,35 +154,33 @@ fn fails_over_during(spec: &FaultSpec, aggregate: &Aggregate) -> bool {
 
 /// Whether a primary returns from this fault in time to keep its role. Its backups then drop what it has lost.
 fn resumes(point: &Point, spec: &FaultSpec) -> bool {
-    let protocol = point.resolved()["protocol"].take();
-    let session = protocol["session"].as_str().and_then(|time| time.parse::<Duration>().ok());
-    protocol["on_restart"] == "resume"
-        && spec.lasts.zip(session).is_some_and(|(lasts, session)| lasts.min < session)
+    point.get(key::ON_RESTART).is_some_and(|it| it == "resume")
+        && spec
+            .lasts
+            .zip(point.get(key::SESSION))
+            .is_some_and(|(lasts, session)| lasts.min < session)
 }
 
 /// Whether an asynchronous primary is replaced before this fault ends. It then discards what only it has.
 fn replaces_primary(point: &Point, copies: &Copies, spec: &FaultSpec) -> bool {
-    let session =
-        serde_json::from_value::<Duration>(point.resolved()["protocol"]["session"].take());
     point.simulation.controller().is_some()
-        && session.is_ok_and(|session| spec.lasts.is_none_or(|lasts| lasts.max >= session))
+        && point
+            .get(key::SESSION)
+            .is_some_and(|session| spec.lasts.is_none_or(|lasts| lasts.max >= session))
         && copies.can_be_only_on(&Nodes::of(point, &[Target::Leader]))
 }
 
 /// For how long an acknowledged write is in memory that such an end of its node loses; `None` if it never is.
 pub(crate) fn unsynced_millis(point: &Point, exit: Exit) -> Option<f64> {
-    let protocol = point.resolved()["protocol"].take();
     let system = point.derived.system;
     // The page cache outlives a process.
     let loses_cache =
         exit == Exit::Silent || exit != Exit::Stop && system.is_some_and(|it| it.has_own_buffers);
 
-    match protocol["flush"].as_str() {
+    match point.get(key::FLUSH).as_deref() {
         Some("never") if exit != Exit::Stop => Some(f64::INFINITY),
         _ if !loses_cache => system?.volatile_millis.filter(|_| exit == Exit::Kill),
-        Some("background") => {
-            protocol["flush_every"].as_str()?.parse().ok().map(Duration::as_millis_f64)
-        }
+        Some("background") => point.get(key::FLUSH_EVERY).map(Duration::as_millis_f64),
         _ => system?.unsynced_millis,
     }
 }

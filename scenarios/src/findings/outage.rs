@@ -10,6 +10,7 @@ use sim_core::places::{Place, of_place};
 
 use super::columns::{Cell, FIRST_FAILOVER, NEVER_RECOVERS, NO_OUTAGE, UNFINISHED, is_all_zero};
 use super::fault_free;
+use crate::base::key;
 use crate::base::registry::services;
 use crate::load::point::Point;
 
@@ -60,15 +61,15 @@ impl LostQuorum {
     /// What the members of the group are.
     pub(crate) fn members(self, point: &Point) -> &'static str {
         let [left, size] = self.nodes.map(u64::from);
-        let protocol = &point.resolved()["protocol"];
-        let quorum = protocol["voter_quorum"].as_u64().unwrap_or(0).max(size / 2 + 1);
+        let resolved = point.resolved();
+        let quorum = key::VOTER_QUORUM.at(&resolved).as_u64().unwrap_or(0).max(size / 2 + 1);
         // Beside a controller or a keeper, only some of the nodes may be able to take over.
         let has_service = point.simulation.controller().is_some() || services(point.entry) > 0;
         match point.entry.problem {
             "register" => "replicas",
-            _ if protocol["voting_power"].is_array() => "votes",
+            _ if key::VOTING_POWER.at(&resolved).is_array() => "votes",
             // The copies may be as many as these voters, so the numbers do not tell which group it is.
-            _ if protocol["voters"].is_array() => "required nodes",
+            _ if key::PROTOCOL_VOTERS.at(&resolved).is_array() => "required nodes",
             _ if point.voters().len() as u64 == size && left < quorum => "voters",
             _ if has_service => "eligible nodes",
             _ => "voters",

@@ -17,6 +17,7 @@ use super::columns::{RIGHT, UNDECIDED};
 use super::harm::has_default;
 use super::sweep::Findings;
 use crate::base::document::{entry_mut, splice, take};
+use crate::base::key;
 use crate::load::point::{Point, build, settings};
 use crate::team::panel::{PANEL, RULE};
 
@@ -279,7 +280,7 @@ fn with_panel(point: &Point, agents: &[String]) -> Option<Point> {
         take(entry_mut(&mut document, section)?, key);
     }
     for (path, value) in
-        [(PANEL, json!(agents)), (RULE, json!("plurality")), ("protocol.tie", json!("first"))]
+        [(PANEL, json!(agents)), (RULE, json!("plurality")), (key::TIE.path, json!("first"))]
     {
         splice(&mut document, path, Origin(0), settings(&value)).ok()?;
     }

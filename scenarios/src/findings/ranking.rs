@@ -8,6 +8,7 @@ use sim_core::outcome::Verdict;
 use super::columns::{self, Cell, NO_OUTAGE};
 use super::comparison::{Meaning, Row, Side, Wanted, correct, is_comparable, rows, sign_test};
 use super::outage::Waits;
+use crate::base::key;
 use crate::base::registry::{self, meaning};
 use crate::load::expect::Stat;
 use crate::load::phrase::RTO;
@@ -92,7 +93,7 @@ const TOTALS: [&str; 3] = ["msgs_count", "msgs_per_node_ratio", "bytes_sent"];
 pub(crate) fn unequal_length(sides: &[Side]) -> Option<&'static str> {
     ["start", "until"].into_iter().find(|key| {
         let known = sides.iter().filter_map(|side| side.about.as_ref());
-        let values: Vec<_> = known.map(|about| &about.settings["workload"][*key]).collect();
+        let values: Vec<_> = known.map(|about| &about.settings[key::WORKLOAD.path][*key]).collect();
         values.iter().any(|value| *value != values[0])
     })
 }

@@ -5,6 +5,7 @@ use sim_core::fault::{Fault, FaultSpec, When};
 use sim_core::target::Target;
 use sim_core::time::Duration;
 
+use crate::base::key;
 use crate::load::copies::{Copies, Nodes};
 use crate::load::point::Point;
 use crate::systems::runs::Runs;
@@ -45,12 +46,10 @@ fn without_quorum_millis(point: &Point) -> f64 {
     let faults = &point.simulation.setup().faults;
     let (copies, resolved) = (Copies::of(point), point.resolved());
     let has_levels =
-        resolved["workload"]["read_levels"].as_object().is_some_and(|levels| !levels.is_empty());
-    let read_quorum =
-        resolved["protocol"]["read_quorum"].as_u64().filter(|_| !has_levels).unwrap_or(1);
+        key::READ_LEVELS.at(&resolved).as_object().is_some_and(|levels| !levels.is_empty());
+    let read_quorum = key::READ_QUORUM.at(&resolved).as_u64().filter(|_| !has_levels).unwrap_or(1);
 
-    let start_up: Duration =
-        serde_json::from_value(resolved["protocol"]["start_up"].clone()).unwrap_or_default();
+    let start_up: Duration = key::START_UP.of(&resolved).unwrap_or_default();
     let length = |spec: &FaultSpec| match (spec.lasts, &spec.fault) {
         (None, _) => f64::INFINITY,
         (Some(lasts), Fault::Crash { .. }) => (lasts.max + start_up).as_millis_f64(),

@@ -15,6 +15,7 @@ use super::overload::{is_overloaded, keeps_up};
 use super::status::Status;
 use super::untested::{self, Untested};
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::findings::evaluate::watch::Watched;
 use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail};
 use crate::load::expect::{Claim, Expectation, RPO, Share, Stat};
@@ -292,7 +293,7 @@ impl<'a> Findings<'a> {
 
     /// The attack that a point is about, if nobody made it.
     pub(crate) fn untried_attack(&self, point: usize) -> Option<String> {
-        let attack = self.plan.points[point].param("protocol.attack")?;
+        let attack = self.plan.points[point].param(key::ATTACK.path)?;
         let successes = self.aggregates[point].samples.get("attack_success_ratio")?;
         successes.is_empty().then(|| crate::base::values::text(&attack))
     }

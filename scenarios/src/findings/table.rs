@@ -23,6 +23,7 @@ use super::harm::Amount;
 use super::outage::{Apart, Waits, is_usually_without_outage, is_without_outage};
 use super::saturation::MEAN_LATENCY;
 use super::sweep::Findings;
+use crate::base::key;
 use crate::load::expect::Claim;
 use crate::load::phrase::RTO;
 use crate::load::point::Point;
@@ -254,8 +255,8 @@ fn baseline(
         return None;
     }
     let plain = variant(point, u64::MAX, |document| {
-        (document["fault"], document["network"]["loss"]) = (json!([]), json!("0%"));
-        if let Some(workload) = document["workload"].as_object_mut() {
+        (document[key::FAULT.path], *key::LOSS.slot(document)) = (json!([]), json!("0%"));
+        if let Some(workload) = document[key::WORKLOAD.path].as_object_mut() {
             workload.retain(|key, _| !["provider_down", "misleading"].contains(&key.as_str()));
         }
     })?;

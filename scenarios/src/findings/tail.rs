@@ -4,6 +4,7 @@ use records::aggregate::Aggregate;
 use sim_core::latency::Latency;
 
 use super::caveat::Caveat;
+use crate::base::key;
 use crate::load::point::Point;
 
 /// A tail matters if it reaches so many times as far as the delays that a run meets.
@@ -14,8 +15,8 @@ const REACH: u64 = 2;
 fn tables(point: &Point) -> Vec<(&'static str, &Latency, &'static str)> {
     let setup = point.simulation.setup();
     let mut all = vec![
-        ("disk.sync", &setup.disk.sync, "syncs_count"),
-        ("network.latency", &setup.network.latency, "msgs_count"),
+        (key::SYNC.path, &setup.disk.sync, "syncs_count"),
+        (key::LATENCY.path, &setup.network.latency, "msgs_count"),
     ];
     all.retain(|(_, latency, _)| is_table(latency));
     all

@@ -3,6 +3,7 @@
 //! With `curve = true` a sweep searches for the peaks. It then reads its scenarios again with a table of the peaks in
 //! place of `true`, and stores that, so that its folder opens without a search.
 
+use crate::base::key;
 use serde::{Deserialize, Serialize};
 use sim_core::settings::{Settings, Value};
 use sim_core::setup::CostSpec;
@@ -11,7 +12,7 @@ use sim_core::time::Duration;
 pub(crate) const CURVE: &str = "curve";
 
 /// The setting that a curve varies.
-pub(crate) const RATE: &str = "workload.rate";
+pub(crate) const RATE: &str = key::RATE.path;
 
 /// Why a setting of a curve was derived.
 pub(crate) const REASON: &str = "for a curve";

@@ -9,6 +9,7 @@ use sim_core::settings::{Origin, Settings, Value};
 
 use crate::base::diagnostic::Diagnostic;
 use crate::base::edit::Edit;
+use crate::base::key;
 use crate::base::sources::Sources;
 
 /// A path into the scenario and the values that it takes.
@@ -29,7 +30,7 @@ pub const TOLERATES: &str = "tolerates";
 pub const PROTOCOL_AXES: [&str; 2] = ["protocol", "protocol.kind"];
 
 /// The key that names the axis whose values `compare` takes as its sides.
-pub(crate) const SIDES: &str = "sweep.sides";
+pub(crate) const SIDES: &str = key::SIDES.path;
 
 /// The most points of a sweep: each is an experiment held in memory.
 pub const MOST_POINTS: usize = 100_000;

@@ -10,6 +10,7 @@ use sim_core::simulation::Entry;
 
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::text_of;
+use crate::base::key;
 use crate::load::point::Point;
 use crate::systems::{self, System};
 
@@ -18,7 +19,7 @@ use crate::systems::{self, System};
 pub(crate) const RESOLVED_FROM: &str = "resolved_from";
 
 /// The path of that key.
-pub(crate) const RESOLVED_FROM_PATH: &str = "protocol.resolved_from";
+pub(crate) const RESOLVED_FROM_PATH: &str = key::RESOLVED_FROM.path;
 
 /// The identity of a point. A planted bug makes another protocol of it.
 pub(crate) fn identity(point: &Point) -> String {

@@ -7,10 +7,11 @@
 use sim_core::fault::Fault;
 use sim_core::id::NodeId;
 
+use crate::base::key;
 use crate::load::point::Point;
 use crate::systems::runs::resolve;
 
-pub(crate) const LEADING_VOTER: &str = "protocol.leading_voter";
+pub(crate) const LEADING_VOTER: &str = key::LEADING_VOTER.path;
 
 /// What the label of a case ends with, before the name of its leading voter.
 pub(crate) const IN_LABEL: &str = ", leading voter ";

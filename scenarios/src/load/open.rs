@@ -14,6 +14,7 @@ use sim_core::target::Target;
 use sim_core::time::Duration;
 
 use crate::base::document::{items, text_of};
+use crate::base::key;
 use crate::base::values::{plain, text};
 use crate::load::copies::Copies;
 use crate::load::leading_voter::Choices;
@@ -272,12 +273,10 @@ pub(crate) fn untried(point: &Point) -> Vec<String> {
 
 /// The leaders that the faults would treat differently: one of each other region, and each node that a fault names.
 fn untried_leaders(point: &Point) -> Option<String> {
-    const PATH: &str = "protocol.first_leader";
-
     let (setup, derived) = (point.simulation.setup(), &point.derived);
     let protocol = point.resolved()["protocol"].take();
-    let is_given = derived.given.iter().any(|it| it.path == PATH);
-    let is_varied = derived.written.iter().any(|path| path == PATH);
+    let is_given = derived.given.iter().any(|it| it.path == key::FIRST_LEADER.path);
+    let is_varied = derived.written.iter().any(|path| path == key::FIRST_LEADER.path);
     let leader =
         NodeId(protocol[FIRST_LEADER].as_u64().filter(|_| !is_given && !is_varied)? as u32);
     let can_lead = |node: &NodeId| {

@@ -11,14 +11,12 @@ use sim_core::simulation::{Entry, Simulation};
 use sim_core::workload::{ClientsAt, Retry};
 
 use crate::base::document::{items, text_of};
+use crate::base::key;
 use crate::base::registry;
 use crate::base::values::plain;
 use crate::load::derived::{Assumed, DEFAULT};
 
-pub(crate) const PLACEMENT: &str = "workload.client_placement";
-
-/// The key that placed the clients of `primary-backup` before every protocol had one.
-const CLIENTS_REACH: &str = "protocol.clients_reach";
+pub(crate) const PLACEMENT: &str = key::CLIENT_PLACEMENT.path;
 
 /// The names of assumptions that are no settings.
 const LOST_CLIENTS: &str = "clients of a lost region";
@@ -38,7 +36,7 @@ pub(crate) fn default(
         Some(place) => place == "network",
         None => entry.about.is_service,
     };
-    if !are_on_network || root.at(CLIENTS_REACH).is_some() {
+    if !are_on_network || root.at(key::CLIENTS_REACH.path).is_some() {
         return None;
     }
 
@@ -96,7 +94,7 @@ pub(crate) fn assumed(
         return Some(Assumed { path: LOST_CLIENTS.to_owned(), words, reason: DEFAULT });
     }
 
-    let is_said = [PLACEMENT, CLIENTS_REACH].iter().any(|path| root.at(path).is_some());
+    let is_said = [PLACEMENT, key::CLIENTS_REACH.path].iter().any(|path| root.at(path).is_some());
     // Where each node gets one input, as in a vote, there are no clients to speak of.
     let are_inputs = workload.requests.is_some_and(|count| count <= workload.clients);
     if is_said || are_inputs {

@@ -24,6 +24,7 @@ use sim_core::time::{Duration, DurationRange};
 
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{splice, take_at};
+use crate::base::key::Key;
 use crate::base::registry;
 use crate::base::values::section;
 pub use crate::base::values::{argument, at, inline, plain, read, settings, text};
@@ -289,6 +290,16 @@ impl Point {
     /// The whole document, with the places of its values.
     pub fn document(&self) -> Cow<'_, Settings> {
         self.document.document.read()
+    }
+
+    /// The value that a key has in its runs, be it written or a default.
+    pub(crate) fn get<T: serde::de::DeserializeOwned>(&self, key: Key<T>) -> Option<T> {
+        key.of(&self.resolved())
+    }
+
+    /// Whether its document has a key.
+    pub(crate) fn has<T>(&self, key: Key<T>) -> bool {
+        self.document().at(key.path).is_some()
     }
 
     /// Everything that is run, with all defaults. It is worked out anew each time.

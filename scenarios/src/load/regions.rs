@@ -10,10 +10,11 @@ use sim_core::time::{Duration, DurationRange};
 
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items, text_of};
+use crate::base::key;
 use crate::base::numbers::spoken_range;
 
-pub(crate) const LAYOUT: &str = "network.layout";
-pub(crate) const ZONES: &str = "network.zones";
+pub(crate) const LAYOUT: &str = key::LAYOUT.path;
+pub(crate) const ZONES: &str = key::ZONES.path;
 
 /// The items of a list, or a single value.
 pub(crate) fn one_or_more(setting: &Settings) -> &[Settings] {

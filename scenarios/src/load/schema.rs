@@ -8,14 +8,13 @@ use schemars::generate::SchemaSettings;
 use schemars::transform::{RemoveRefSiblings, Transform as _};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value as Json, json};
-use sim_core::adversary::AdversarySpec;
 use sim_core::corrections::Correction;
 use sim_core::fault::{FaultKind, FaultSpec, ProfileSpec};
-use sim_core::setup::{ClockSpec, CostSpec, DiskSpec, Gst, Limits, NetworkSpec, Recovery};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 use sim_core::workload::Workload;
 
+use crate::base::key::{self, Declared};
 use crate::base::setting_names::{NAMES, SHORT, SHORT_IN_FILES};
 use crate::load::defaults::NEWEST;
 use crate::load::expect;
@@ -343,12 +342,6 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
             "items": { "type": "string" },
             "description": "Sentences that answer the title, with metrics, properties, settings, {agents}, {byzantine}, {remaining}, {informed}, {step} or {outcome} in braces.",
         },
-        "title": { "type": "string", "description": "Title of the scenario, in one line." },
-        "name": { "type": "string", "description": "Name; the name of the file by default." },
-        "extends": {
-            "type": "string",
-            "description": "Scenario that this one extends; it provides the settings missing here.",
-        },
         "append": {
             "type": "object",
             "description": "Lists that are added to those of the extended scenario: [[append.fault]].",
@@ -357,23 +350,10 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
                 "expect": { "type": "array", "items": expectation },
             },
         },
-        "allow_unsafe": {
-            "type": "boolean",
-            "description": "Allows settings for which the protocol does not guarantee safety.",
-        },
-        "horizon": said(&time, "Latest end of a run."),
-        "gst": section(generator.subschema_for::<Gst>(), "Global stabilisation time: faults end."),
-        "recovery": section(generator.subschema_for::<Recovery>(), "Which nodes are up after GST."),
-        "delta": said(&time, "Maximum delay of a message that is sent after GST."),
         "defaults": {
             "type": "integer",
             "enum": (1..=NEWEST).collect::<Vec<_>>(),
             "description": "Which defaults hold for missing keys: 8 in the short form, 7 in the long one, 1 those of the first release.",
-        },
-        "check": {
-            "type": "array",
-            "items": { "type": "string" },
-            "description": "Properties that are checked whether the protocol guarantees them or not; those of which something is expected always are. The audits survives_restart and justified_steps run only if they are named.",
         },
         "corrections": section(
             generator.subschema_for::<Vec<Correction>>(),
@@ -383,34 +363,15 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
             generator.subschema_for::<sim_core::edition::Edition>(),
             "Selects the rules of an earlier release: 4 (today's) by default, or 3 where `corrections` is written. New files need neither key.",
         ),
-        "linger": said(
-            &time,
-            "Longest time for which a run is watched after its measurements; 1s by default.",
-        ),
         "liveness_timeout": timeout,
         "patience": deprecated(&timeout, "liveness_timeout"),
         "budget": {
             "anyOf": [{ "type": "integer", "minimum": 0 }, { "type": "string", "pattern": "^(\\+[0-9]+|none)$" }],
             "description": "Maximum of nodes down or corrupt at once; what the protocol tolerates by default, or so many more: \"+1\". \"none\" lifts an inherited one.",
         },
-        "expect_failure": {
-            "type": "boolean",
-            "description": "With false, inherited expectations that runs fail are dropped.",
-        },
-        "network": section(generator.subschema_for::<NetworkSpec>(), "Network links."),
-        "disk": section(generator.subschema_for::<DiskSpec>(), "Disks of the nodes."),
-        "clock": section(generator.subschema_for::<ClockSpec>(), "Clocks of the nodes."),
-        "cost": section(generator.subschema_for::<CostSpec>(), "Processing cost of messages."),
-        "adversary": section(generator.subschema_for::<AdversarySpec>(), "Byzantine adversary."),
-        "limits": section(generator.subschema_for::<Limits>(), "Limits on the size of a run."),
         "fault": {
             "anyOf": [{ "type": "array", "items": entry }, { "type": "string" }],
             "description": "Fault schedule: single faults, or profiles; or the name of a file with it.",
-        },
-        "order": {
-            "type": "array",
-            "items": { "type": "string" },
-            "description": "Order of events that a run follows instead of the clock, as `synod explore` writes it.",
         },
         "protocol": {
             "description": "Protocol; several [[protocol]] tables are an axis of the sweep.",
@@ -421,10 +382,6 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "matrix": {
             "type": "object",
             "description": "Settings with the values that they take in turn; `exclude` lists combinations that are left out.",
-        },
-        "known": {
-            "type": "string",
-            "description": "Says that the first expectation is known to fail. The scenario reports this, and fails when it is gone.",
         },
         "timing": section(generator.subschema_for::<crate::load::derived::Timing>(), "Least values from which open times follow; a command gives all its points the same."),
         "per_year": {
@@ -461,21 +418,12 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "type": "object",
         "description": "Written by a search: the scenario, the failure and the settings that this case was saved for. It does not change the run.",
     });
-    keys["compared"] = json!({
-        "type": "array",
-        "items": { "type": "string" },
-        "description": "Protocols and systems that run side by side. A key or flag that only some have applies to those, and logs and stores get one load.",
-    });
     keys["curve"] = json!({
         "type": ["boolean", "object"],
         "description": "With true, a sweep searches for the peak load of each configuration, and runs loads up to it.",
     });
     keys[crate::load::mechanism::KEY] =
         generator.subschema_for::<crate::load::mechanism::Mechanism>().to_value();
-    keys["example"] = json!({
-        "type": "boolean",
-        "description": "With false, a built-in use case loses its title, expectations and duration, and is fitted to the team.",
-    });
     keys["adapt"] = json!({
         "type": "array",
         "items": generator.subschema_for::<crate::load::draft::example::Part>(),
@@ -486,6 +434,17 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "description": "Settings of a built-in use case that hold for any number of agents.",
     });
     keys[ServerFile::KEY] = generator.subschema_for::<ServerFile>().to_value();
+    for Declared { path, description, schema, .. } in
+        key::ALL.iter().filter(|it| !it.description.is_empty())
+    {
+        let (mut schema, description) = (schema(generator).to_value(), description.trim());
+        schema["description"] = json!(description);
+        keys[path] = if let Some(own) = schema.get("$ref") {
+            said(&json!({ "$ref": own }), description)
+        } else {
+            schema
+        };
+    }
     for (system, schema) in flags::sections() {
         keys[system] = schema;
     }

@@ -3,6 +3,7 @@
 use sim_core::settings::{Field, Origin, Settings, Value};
 
 use crate::base::document::items;
+use crate::base::key;
 use crate::base::sources::Sources;
 use crate::load::grid::Axis;
 use crate::load::variant::SET;
@@ -14,7 +15,7 @@ const BANDWIDTHS: [(&str, &str); 4] = [
     ("workload.client_uplink", "client_uplink"),
     ("workload.client_downlink", "client_downlink"),
 ];
-const PAYLOAD: &str = "workload.payload";
+const PAYLOAD: &str = key::PAYLOAD.path;
 
 /// A note for each such value of a scenario, on its axes, and in its `[[protocol]]` tables.
 pub(crate) fn notes(root: &Settings, axes: &[Axis], sources: &Sources) -> Vec<String> {

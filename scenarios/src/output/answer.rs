@@ -10,6 +10,7 @@ use sim_core::outcome::Verdict;
 use super::verdict::{bound, boundary, guarantees};
 use super::{caveat, check};
 use crate::base::document::text_of;
+use crate::base::key;
 pub use crate::base::numbers::capitalised;
 use crate::base::numbers::{observed, short};
 use crate::base::registry::meaning;
@@ -379,7 +380,7 @@ fn capacities(findings: &Findings<'_>) -> Option<String> {
             (Some(carried), None) => format!("{carried}/s or more"),
             (None, beyond) => format!("less than {}/s", beyond.unwrap_or_default()),
         };
-        let clause = format!("{} {rate}", with_protocol(point, Some("workload.rate")));
+        let clause = format!("{} {rate}", with_protocol(point, Some(key::RATE.path)));
         if !all.contains(&clause) {
             all.push(clause);
         }

@@ -13,6 +13,7 @@ use sim_core::places::{Place, of_place, place_metrics};
 use super::answer::capitalised;
 use crate::base::diagnostic::draw;
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::registry::kind_of_answer;
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
@@ -108,7 +109,7 @@ pub(super) const STANDARD: [&str; 3] = ["latency-throughput", "scaling", "latenc
 pub(super) fn standard(name: &str, plan: &Plan) -> Option<Asked> {
     let varies = |path| plan.points.iter().any(|point| point.param(path).is_some());
     let keys = match STANDARD.iter().position(|it| *it == name)? {
-        0 if varies(RATE) || varies("workload.clients") => {
+        0 if varies(RATE) || varies(key::CLIENTS.path) => {
             "x = 'steady_throughput_per_s', y = 'decide_mean_ms'"
         }
         1 if !plan.curves().is_empty() => "x = 'nodes', y = 'steady_throughput_per_s'",

@@ -7,6 +7,7 @@ use sim_core::progress::Probe;
 use sim_core::time::Duration;
 
 use crate::base::diagnostic::quoted;
+use crate::base::key;
 use crate::base::stopwatch::Stopwatch;
 use crate::load::point::Point;
 use crate::runs::length::events_to_outcome;
@@ -108,19 +109,19 @@ impl Lever {
             let end = start.max.saturating_add(fault.lasts.map_or(Duration::ZERO, |it| it.max));
             least = least.max(end.saturating_add(end));
         }
-        if is_typed("workload.until") && !is_typed("duration") {
+        if is_typed(key::UNTIL.path) && !is_typed("duration") {
             let until = simulations().filter_map(|it| it.workload().until).max()?;
-            return Some(Self::Length("workload.until", until, least));
+            return Some(Self::Length(key::UNTIL.path, until, least));
         }
         let is_free =
             simulations().all(|it| it.workload().until.is_none() && it.setup().faults.is_empty());
         let duration = simulations().map(|it| it.setup().horizon).max()?;
-        (is_free || is_typed("duration") && !is_typed("workload.until"))
+        (is_free || is_typed("duration") && !is_typed(key::UNTIL.path))
             .then_some(Self::Length("duration", duration, least))
     }
 
     fn rate(points: &[Point]) -> Option<Self> {
-        let is_varied = points.iter().any(|point| point.param("workload.rate").is_some());
+        let is_varied = points.iter().any(|point| point.param(key::RATE.path).is_some());
         let rate = points.first().filter(|_| !is_varied)?.simulation.workload().rate?;
         Some(Self::Rate(1e3 / rate.interval(1).as_millis_f64()))
     }

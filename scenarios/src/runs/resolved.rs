@@ -10,6 +10,7 @@ use serde_json::{Map, Value as Json, json};
 
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::document::items;
+use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::base::setting_names::short_setting;
 use crate::base::values::{at, inline, plain, settings, text};
@@ -177,7 +178,7 @@ pub(crate) fn restore(plan: &mut Plan, dir: &Path, stems: &[String]) {
 
 /// The `--set` of the recorded answers that are stored in a folder under the name `stem`.
 pub(crate) fn answers(dir: &Path, stem: &str) -> Option<String> {
-    const PATH: &str = "workload.answers";
+    const PATH: &str = key::ANSWERS.path;
     let text = fs::read_to_string(dir.join(format!("{stem}{RESOLVED}"))).ok()?;
     let root: Json = toml::from_str(&text).ok()?;
     Some(format!("{PATH}={}", inline(at(&root, PATH)?)))

@@ -10,6 +10,7 @@ use super::reading::Reading;
 use super::{Purpose, Substitute, liars, sides, tables};
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::load::arguments::baselines::load;
 use crate::load::arguments::{Inherited, STRATEGY, Subject};
 use crate::load::catalog::PROTOCOL;
@@ -105,7 +106,7 @@ impl Reading<'_> {
         edits.set.extend(spared_messages);
         edits.set.extend(adaptation.setting.filter(|_| !adaptation.is_typed));
         if let Some((example, mechanism)) = example.filter(|_| self.is_judged() && !is_adapted)
-            && example.points[0].document().get("expect").is_some()
+            && example.points[0].document().get(key::EXPECT.path).is_some()
             && self.arguments.words.iter().any(|word| use_case::changes(&example, word))
         {
             inherited.notes.push(format!("the example's expectations apply; {mechanism} has none"));
@@ -159,7 +160,7 @@ impl Reading<'_> {
         }
 
         let points = scenario.map_or(&[][..], |scenario| &scenario.points);
-        let kinds = self.arguments.value_of("protocol.kind").map(str::to_owned);
+        let kinds = self.arguments.value_of(key::KIND.path).map(str::to_owned);
         let mut protocols: Vec<&Entry> = match &kinds {
             Some(kinds) => kinds.split(',').filter_map(point::entry).collect(),
             None => points.iter().map(|point| point.entry).collect(),
@@ -225,8 +226,7 @@ impl Reading<'_> {
 
         // The strategy of a mechanism is not one that the user wrote.
         let is_mechanism = self.references[0].starts_with(mechanism::PREFIX);
-        (is_mechanism && !relays.is_empty())
-            .then(|| Edit::new("adversary.messages", &json!(relays)))
+        (is_mechanism && !relays.is_empty()).then(|| Edit::new(key::MESSAGES.path, &json!(relays)))
     }
 
     fn add_sides(&self, paths: &[String], edits: &mut Edits) {
@@ -241,7 +241,7 @@ impl Reading<'_> {
     /// Makes agents disagree, if all scenarios are decisions that say nothing of opinions. Among agents that agree,
     /// neither a rule nor a Byzantine agent makes a difference.
     fn add_disagreement(&self, paths: &[String], edits: &mut Edits) {
-        let asks_for_rule = paths.iter().any(|path| path == "protocol.rule");
+        let asks_for_rule = paths.iter().any(|path| path == key::RULE.path);
         let matters = asks_for_rule || self.arguments.words.iter().any(Word::is_byzantine);
         // The file of a team may say what its agents think.
         let has_team_file =
@@ -268,16 +268,16 @@ impl Reading<'_> {
         };
         // A mechanism may have a default team.
         if OPINIONS.into_iter().any(is_said)
-            || is_written("mechanism.opinion")
-            || is_written("mechanism.competence")
+            || is_written(key::MECHANISM_OPINION.path)
+            || is_written(key::MECHANISM_COMPETENCE.path)
         {
             return;
         }
 
         // All rules agree about two options.
         if asks_for_rule && !is_said("options") {
-            edits.add("workload.options", &json!(["a", "b", "c"]));
+            edits.add(key::OPTIONS.path, &json!(["a", "b", "c"]));
         }
-        edits.add("workload.impartial", &json!(true));
+        edits.add(key::IMPARTIAL.path, &json!(true));
     }
 }

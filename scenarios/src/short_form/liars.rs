@@ -3,6 +3,7 @@
 use sim_core::simulation::Entry;
 
 use crate::base::edit::{Edit, Edits};
+use crate::base::key;
 use crate::load::arguments::baselines::load;
 use crate::load::catalog::is_built_in;
 use crate::load::opinions;
@@ -11,8 +12,6 @@ use crate::load::word::Word;
 use crate::team::TEAM;
 use crate::team::liars::{KINDS, STRATEGY, WRONG};
 use crate::team::roles::RELAYS;
-
-const OPINIONS: &str = "workload.opinions";
 
 /// An agent whose opinion is written casts that opinion, and lies only about what others said. Empty for all messages.
 pub(super) fn messages(
@@ -35,10 +34,7 @@ pub(super) fn try_all_kinds(reference: &str, edits: &mut Edits) -> bool {
         return false;
     };
 
-    let has_liars = scenarios[0]
-        .points
-        .iter()
-        .any(|point| !point.resolved()["workload"]["misleading"].is_null());
+    let has_liars = scenarios[0].points.iter().any(|point| point.get(key::MISLEADING).is_some());
     if has_liars {
         edits.over.push(Edit::of_text(STRATEGY, KINDS.map(|(strategy, _)| strategy).join(",")));
     }
@@ -53,7 +49,7 @@ pub(super) fn has_written_opinions(scenario: &Scenario, words: &[Word]) -> bool 
                 .as_ref()
                 .is_some_and(has_opinions)
         }
-        Word::Setting { path, .. } => path == OPINIONS,
+        Word::Setting { path, .. } => path == key::OPINIONS.path,
         _ => false,
     };
     words.iter().any(gives_opinions) || !is_built_in(&scenario.shown) && has_opinions(scenario)

@@ -6,6 +6,7 @@ use sim_core::simulation::Entry;
 
 use super::{Purpose, Substitute, Typed, sides, tables};
 use crate::base::edit::{Edit, Edits};
+use crate::base::key;
 use crate::load::arguments::{Arguments, Baselines};
 use crate::load::catalog::{self, PROTOCOL, Prefer};
 use crate::load::point;
@@ -182,7 +183,7 @@ impl<'a> Reading<'a> {
         }
 
         let paths = self.flags.all().map(Edit::path);
-        let named = ["protocol.nodes", "tolerates", "append.fault", "budget", "expect_failure"];
+        let named = [key::NODES.path, "tolerates", "append.fault", "budget", "expect_failure"];
         paths
             .filter(|path| path.starts_with("fault") || named.contains(path))
             .map(str::to_owned)

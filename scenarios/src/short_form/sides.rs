@@ -5,6 +5,7 @@ use std::path::Path;
 use sim_core::simulation::Entry;
 
 use crate::base::edit::Edit;
+use crate::base::key;
 use crate::load::catalog::PROTOCOL;
 use crate::load::draft::compared::COMPARED;
 use crate::load::point::{Point, entry};
@@ -27,7 +28,7 @@ pub(super) fn protocols(names: &[&str], words: &[&str]) -> Vec<&'static Entry> {
         return Vec::new();
     };
     for (key, kinds) in words.iter().filter_map(|word| word.split_once('=')) {
-        if ["protocol", "protocol.kind"].contains(&key) {
+        if ["protocol", key::KIND.path].contains(&key) {
             sides = kinds.split(',').filter_map(entry).collect();
         }
     }

@@ -17,6 +17,7 @@ use super::flag::{Flag, NO_SYNC, REMOVE, flag, missing};
 use super::rules::{Followers, Remark, Sources, level};
 use super::trials::{Trials, is_loss};
 use crate::base::document::{at_mut, splice};
+use crate::base::key;
 use crate::base::values::{plain, settings};
 
 pub(super) const SYSTEM: System = System {
@@ -76,13 +77,12 @@ fn followers(written: &Json, all: &mut Followers<'_>) {
 
 /// The replication factor counts in each data centre, and `copies` in the whole cluster.
 fn count_copies(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
-    const COPIES: &str = "protocol.copies";
     // Quorums that are written as numbers were chosen for the three copies of the default.
     let is_written = |key: &str| {
         !sources.written[key].is_null()
             && !sources.flagged.contains(&format!("protocol.{key}").as_str())
     };
-    if !sources.flagged.contains(&COPIES)
+    if !sources.flagged.contains(&key::COPIES.path)
         && ["copies", "read_quorum", "write_quorum"].into_iter().any(is_written)
     {
         return None;
@@ -93,14 +93,17 @@ fn count_copies(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
     for (name, nodes) in zones.as_object()? {
         *sizes.entry(region_of(name)).or_default() += nodes.as_array()?.len();
     }
-    let copies = at_mut(root, COPIES).filter(|_| sizes.len() > 1)?;
+    let copies = at_mut(root, key::COPIES.path).filter(|_| sizes.len() > 1)?;
     let factor: usize = copies.read().ok()?;
 
     let total: usize = sizes.values().map(|size| factor.min(*size)).sum();
     copies.value = Value::Integer(total as i64);
     assume_local_one(root, sources);
     let cap = if total < factor * sizes.len() { ", capped at its nodes" } else { "" };
-    Some((COPIES, format!("replication factor {factor} in each data centre{cap}: {total} copies")))
+    Some((
+        key::COPIES.path,
+        format!("replication factor {factor} in each data centre{cap}: {total} copies"),
+    ))
 }
 
 /// The default of both drivers. It differs from `ONE` only with several data centres.

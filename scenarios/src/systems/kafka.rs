@@ -24,6 +24,7 @@ use super::server_file::Seats;
 use super::trials::{Trials, is_loss};
 use super::{OF_DEPLOYMENTS, System};
 use crate::base::document::{at_mut, items};
+use crate::base::key;
 
 pub(super) const SYSTEM: System = System {
     name: "kafka",
@@ -177,16 +178,16 @@ fn waits(key: &str, flags: [&str; 2], given: &Given) -> Meaning {
 
 /// Kafka asks for no more replicas than a partition has (`effectiveMinIsr`).
 fn cap_copies(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
-    const NEEDED: &str = "protocol.min_in_sync";
     let witnesses = root.at("protocol.without_data").map_or(0, |it| items(it).len() as u32);
     let copies = root.at("protocol.nodes")?.read::<u32>().ok()?.saturating_sub(witnesses);
 
-    let needed = at_mut(root, NEEDED).filter(|_| sources.flagged.contains(&NEEDED))?;
+    let needed = at_mut(root, key::MIN_IN_SYNC.path)
+        .filter(|_| sources.flagged.contains(&key::MIN_IN_SYNC.path))?;
     if copies == 0 || needed.read::<u32>().ok()? <= copies {
         return None;
     }
     needed.value = Value::Integer(copies.into());
-    Some((NEEDED, format!("min.insync.replicas is capped at the {copies} replicas")))
+    Some((key::MIN_IN_SYNC.path, format!("min.insync.replicas is capped at the {copies} replicas")))
 }
 
 fn bounds(protocol: &Json, all: &mut Breaches) {

@@ -313,7 +313,7 @@ pub(crate) fn find(preset: &str) -> Option<&'static System> {
 
 /// The keys of a scenario file: the common ones, and a table for each system.
 pub(crate) fn scenario_keys() -> impl Iterator<Item = &'static str> {
-    crate::base::setting_names::KEYS.into_iter().chain(SYSTEMS.iter().map(|system| system.name))
+    crate::base::key::of_files().chain(SYSTEMS.iter().map(|system| system.name))
 }
 
 pub(crate) fn is_scenario_key(key: &str) -> bool {

@@ -25,6 +25,7 @@ use super::server_file::Seats;
 use super::trials::{Trials, is_loss};
 use super::{OF_DEPLOYMENTS, System};
 use crate::base::document::splice;
+use crate::base::key;
 use crate::base::numbers::spoken;
 use crate::base::values::settings_at;
 
@@ -220,12 +221,12 @@ fn adjust(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
 fn split_start_up(root: &mut Settings) -> Option<String> {
     /// That of the preset.
     const OWN: Duration = Duration::from_millis(906);
-    const REPLAY: &str = "protocol.replay_time";
-    let written = root.at("protocol.start_up").filter(|_| root.at(REPLAY).is_none())?;
+    let written =
+        root.at("protocol.start_up").filter(|_| root.at(key::REPLAY_TIME.path).is_none())?;
     let (whole, origin): (Duration, _) = (written.read().ok()?, written.origin);
     let replay = Some(whole.saturating_sub(OWN)).filter(|it| !it.is_zero())?;
 
-    for (path, time) in [("protocol.start_up", OWN), (REPLAY, replay)] {
+    for (path, time) in [("protocol.start_up", OWN), (key::REPLAY_TIME.path, replay)] {
         splice(root, path, origin, settings_at(&json!(time), origin)).ok()?;
     }
     Some(format!(
@@ -236,8 +237,11 @@ fn split_start_up(root: &mut Settings) -> Option<String> {
 
 /// Patroni may have lowered the written time.
 fn name_loop_wait(root: &mut Settings, sources: &Sources<'_>) -> Option<Remark> {
-    const WAIT: &str = "protocol.heartbeat";
-    let wait: Duration = root.at(WAIT).filter(|_| sources.flagged.contains(&WAIT))?.read().ok()?;
+    let wait: Duration = root
+        .at(key::HEARTBEAT.path)
+        .filter(|_| sources.flagged.contains(&key::HEARTBEAT.path))?
+        .read()
+        .ok()?;
     Some(("loop_wait", format!("loop_wait in effect: {}", spoken(wait.as_millis_f64()))))
 }
 

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::server_file::ServerFile;
 use super::{SYSTEMS, System};
+use crate::base::key;
 use crate::formats::configuration::Node;
 
 /// The names under which the size of the cluster is taken, like a flag.
@@ -14,7 +15,7 @@ pub(crate) const VOTERS: &str = "voters";
 
 /// The arguments that give these two where no file does.
 pub(crate) const NODES: &str = "nodes";
-pub(crate) const GIVEN_VOTERS: &str = "server_file.voters";
+pub(crate) const GIVEN_VOTERS: &str = key::SERVER_FILE_VOTERS.path;
 
 /// The key that stands for settings which are in none of the files.
 pub(super) const INCLUDE: &str = "include";

@@ -15,9 +15,10 @@ use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
 use super::panel::{self, PANEL};
-use super::{BY_AGENT, NODES, TAKES, TEAM, WEIGHTS, is_open, names};
+use super::{BY_AGENT, NODES, TAKES, TEAM, is_open, names};
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{items, text_of};
+use crate::base::key;
 use crate::base::registry::services;
 use crate::base::values::read;
 
@@ -135,8 +136,8 @@ impl Team {
 
     /// Weights do not start over, and may be a table by name.
     fn fill_weights(&mut self, root: &Settings) {
-        let yields = is_open(root, WEIGHTS) && self.file_has("weight");
-        let Some(written) = root.at(WEIGHTS).filter(|_| !yields) else { return };
+        let yields = is_open(root, key::VOTERS_WEIGHTS.path) && self.file_has("weight");
+        let Some(written) = root.at(key::VOTERS_WEIGHTS.path).filter(|_| !yields) else { return };
         let named = panel::by_name(written);
         for (node, agent) in self.agents.iter_mut().enumerate() {
             let own = items(written).get(node).or(named.get(&agent.name));

@@ -10,12 +10,9 @@ use sim_core::time::{Duration, DurationRange};
 use super::Case;
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items, items_mut, text_of};
+use crate::base::key;
 use crate::base::numbers::{spoken, times};
 use crate::base::values::settings_at;
-
-const STEP: &str = "workload.step";
-const CALL_RETRIES: &str = "workload.call_retries";
-const CALL_TIMEOUT: &str = "workload.call_timeout";
 
 /// The step that is a single request.
 const REQUEST: &str = "request";
@@ -40,10 +37,10 @@ pub(crate) fn slowest_call(root: &Settings) -> Duration {
 
 /// How long a call can take that takes `attempt` if it succeeds at once, with these `retries` or else those of the document.
 pub(super) fn longest_call(attempt: Duration, retries: Option<u32>, root: &Settings) -> Duration {
-    let retries = retries.or(root.at(CALL_RETRIES).and_then(|it| it.read().ok()));
+    let retries = retries.or(root.at(key::CALL_RETRIES.path).and_then(|it| it.read().ok()));
     let retries = u64::from(retries.unwrap_or(CallFailures::RETRIES));
     let mut longest = attempt;
-    let timeout: Option<Duration> = root.at(CALL_TIMEOUT).and_then(|it| it.read().ok());
+    let timeout: Option<Duration> = root.at(key::CALL_TIMEOUT.path).and_then(|it| it.read().ok());
     let can_fail =
         ["workload.call_errors", "workload.call_hangs"].iter().any(|it| root.at(it).is_some());
     if can_fail || timeout.is_some_and(|timeout| timeout < attempt) {
@@ -107,17 +104,17 @@ pub(super) fn describe_calls(case: &mut Case<'_>) {
     let timed = ["workload.rate", "workload.operations"].into_iter().find(|path| {
         case.root.at(path).is_some_and(|it| it.value != sim_core::settings::Value::List(Vec::new()))
     });
-    if let Some(path) =
-        timed.filter(|_| case.entry.problem != "decision" && case.root.at(CALL_RETRIES).is_some())
-    {
+    if let Some(path) = timed.filter(|_| {
+        case.entry.problem != "decision" && case.root.at(key::CALL_RETRIES.path).is_some()
+    }) {
         let title = format!("`{path}` fixes the requests, so no agent can give up on one");
-        refuse(case, CALL_RETRIES, title, "remove one of the two");
+        refuse(case, key::CALL_RETRIES.path, title, "remove one of the two");
     }
 
     let all = case.root.at("workload.thinking").and_then(|it| it.read::<Vec<CallTime>>().ok());
     if all.iter().flatten().any(|time| time.range().is_none()) {
         let slowest = spoken(slowest_attempt(case.root).as_millis_f64());
-        case.remark("workload.thinking.tail", format!("the slowest call takes {slowest} (p99.99)"));
+        case.remark(super::ABOUT_TAIL, format!("the slowest call takes {slowest} (p99.99)"));
     }
 }
 
@@ -149,7 +146,7 @@ fn limit_calls(case: &mut Case<'_>) {
         "workload.rate_limits",
         "workload.token_limit",
         "workload.token_limits",
-        CALL_TIMEOUT,
+        key::CALL_TIMEOUT.path,
         super::providers::DOWN,
     ]
     .into_iter()
@@ -167,22 +164,28 @@ fn limit_calls(case: &mut Case<'_>) {
     }
 
     if case.root.at("workload.call_hangs").is_some() {
-        assume_timeout(case, (CALL_TIMEOUT, "calls time out"), slowest);
+        assume_timeout(case, (key::CALL_TIMEOUT.path, "calls time out"), slowest);
     }
-    let timeout: Option<Duration> = case.root.at(CALL_TIMEOUT).and_then(|it| it.read().ok());
+    let timeout: Option<Duration> =
+        case.root.at(key::CALL_TIMEOUT.path).and_then(|it| it.read().ok());
     let Some(timeout) = timeout.filter(|timeout| *timeout < slowest) else { return };
     if gives_up(case) {
         let retries = CallFailures::RETRIES;
-        case.assume(CALL_RETRIES, &json!(retries), &format!("call_retries={retries}"));
+        case.assume(key::CALL_RETRIES.path, &json!(retries), &format!("call_retries={retries}"));
     } else if let Some(span) =
         spans(case.root).into_iter().find(|it| it.min >= timeout && it.max > timeout)
-        && case.root.at(CALL_RETRIES).is_none()
+        && case.root.at(key::CALL_RETRIES.path).is_none()
     {
         let title = format!(
             "`call_timeout` cuts off every call of an agent, whose fastest takes {}",
             spoken(span.min.as_millis_f64())
         );
-        refuse(case, CALL_TIMEOUT, title, "raise this, or limit the attempts with call_retries=2");
+        refuse(
+            case,
+            key::CALL_TIMEOUT.path,
+            title,
+            "raise this, or limit the attempts with call_retries=2",
+        );
     }
 }
 
@@ -207,18 +210,22 @@ pub(super) fn choose_step(case: &mut Case<'_>) {
     let is_loop = case.derives;
     if thinks && described.is_none() && is_loop {
         if case.is_example {
-            case.set_default(STEP, &json!(REQUEST));
+            case.set_default(key::STEP.path, &json!(REQUEST));
         } else if keeps_siblings(case.root, entry) {
             // No write is lost there. An agent that reads right after its own write would only hide the stale reads.
             let words =
                 "concurrent writes are all kept; with versions=wall-clock the last one wins";
-            case.assume(STEP, &json!(REQUEST), words);
+            case.assume(key::STEP.path, &json!(REQUEST), words);
         } else {
-            case.assume(STEP, &json!("read-write"), "each step reads, thinks and writes");
+            case.assume(key::STEP.path, &json!("read-write"), "each step reads, thinks and writes");
         }
     }
-    let Some(step) =
-        case.root.at(STEP).and_then(text_of).filter(|it| *it != REQUEST).map(str::to_owned)
+    let Some(step) = case
+        .root
+        .at(key::STEP.path)
+        .and_then(text_of)
+        .filter(|it| *it != REQUEST)
+        .map(str::to_owned)
     else {
         return;
     };
@@ -230,7 +237,7 @@ pub(super) fn choose_step(case: &mut Case<'_>) {
     if !thinks {
         return refuse(
             case,
-            STEP,
+            key::STEP.path,
             "a step needs a model call".to_owned(),
             "add a time such as thinking=10s",
         );

@@ -8,9 +8,8 @@ use super::Case;
 use super::calls::refuse;
 use crate::base::diagnostic::clean;
 use crate::base::document::text_of;
+use crate::base::key;
 use crate::base::numbers::short;
-
-const PASSES: &str = "workload.passing";
 
 pub(super) fn describe(case: &mut Case<'_>) {
     if case.root.at("workload.truth").is_none() {
@@ -27,10 +26,10 @@ pub(super) fn describe(case: &mut Case<'_>) {
     let is_usual = |name: &str| PASSING.iter().any(|usual| name.eq_ignore_ascii_case(usual));
     let approval = case.root.at("protocol.approval").and_then(text_of).map(str::to_owned);
     if let Some(name) = approval.filter(|name| !is_usual(name) && options.contains(name)) {
-        case.set_default(PASSES, &json!(name));
+        case.set_default(key::PASSING.path, &json!(name));
     }
 
-    let written = case.root.at(PASSES).and_then(text_of);
+    let written = case.root.at(key::PASSING.path).and_then(text_of);
     let passing = written.or(options.iter().map(String::as_str).find(|name| is_usual(name)));
     let is_open = ["bad_changes", "truth.option"]
         .iter()
@@ -44,13 +43,13 @@ pub(super) fn describe(case: &mut Case<'_>) {
 
 /// Other models with the same correlation give a large team another accuracy.
 fn name_correlation(case: &mut Case<'_>) {
-    const PATH: &str = "workload.truth.correlation";
-    let words = match case.root.at(PATH).and_then(|it| it.read::<Ratio>().ok()) {
-        Some(share) if !share.is_never() => {
-            "correlated agents copy one shared source, which limits what a large team gains"
-        }
-        Some(_) => return,
-        None => "agents err independently (correlation=0%)",
-    };
-    case.remark("workload.truth.source", words.to_owned());
+    let words =
+        match case.root.at(key::TRUTH_CORRELATION.path).and_then(|it| it.read::<Ratio>().ok()) {
+            Some(share) if !share.is_never() => {
+                "correlated agents copy one shared source, which limits what a large team gains"
+            }
+            Some(_) => return,
+            None => "agents err independently (correlation=0%)",
+        };
+    case.remark(super::ABOUT_TRUTH, words.to_owned());
 }

@@ -12,10 +12,11 @@ use sim_core::time::DurationRange;
 use super::agents::{Agent, Team};
 use super::names::Names;
 use super::nodes::{refuse_strangers, replace_names, seat_controller, seat_services};
-use super::{Case, NODES, OPINIONS, TAKES, TEAM, WEIGHTS, is_open};
+use super::{Case, NODES, OPINIONS, TAKES, TEAM, is_open};
 use crate::base::assumed::Assumed;
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{at_mut, items, items_mut};
+use crate::base::key;
 use crate::formats::answers::equality::normalized;
 
 /// The reason of the assumption that all ballots count alike, although the team's weights differ.
@@ -143,8 +144,8 @@ fn column<T: serde::Serialize>(team: &Team, of: impl Fn(&Agent) -> T) -> Json {
 
 /// Weights need a rule. This one is the default quorum, counted by weight.
 fn admit_weights(team: &Team, case: &mut Case<'_>) {
-    let has_weights =
-        team.is_weighted() || case.root.at(WEIGHTS).is_some_and(|it| !items(it).is_empty());
+    let has_weights = team.is_weighted()
+        || case.root.at(key::VOTERS_WEIGHTS.path).is_some_and(|it| !items(it).is_empty());
     if case.entry.name == "voting" && has_weights && case.root.at("protocol.quorum").is_none() {
         case.assume("protocol.rule", &json!("majority(all)"), "a majority of all weights decides");
     }
@@ -201,7 +202,12 @@ fn describe(team: &Team, case: &mut Case<'_>, origin: Origin) {
             column(team, |it| it.opinion.clone()),
             is_vote && !by_competence && !has_views,
         ),
-        ("weight", WEIGHTS.to_owned(), column(team, |it| it.weight.unwrap_or(1.0)), has_weights),
+        (
+            "weight",
+            key::VOTERS_WEIGHTS.path.to_owned(),
+            column(team, |it| it.weight.unwrap_or(1.0)),
+            has_weights,
+        ),
     ];
     let mut unused = Vec::new();
     for (key, path, values, applies) in all {

@@ -15,12 +15,12 @@ use super::calls::refuse;
 use super::{Case, NODES, TEAM, Team};
 use crate::base::assumed::Assumed;
 use crate::base::document::{items, text_of};
+use crate::base::key;
 use crate::base::values::plain;
 
 /// What liars do, unless their fault says it.
-pub(crate) const STRATEGY: &str = "adversary.strategy";
-pub(crate) const AGAINST: &str = "adversary.against";
-const MISLEADING: &str = "workload.misleading";
+pub(crate) const STRATEGY: &str = key::STRATEGY.path;
+pub(crate) const AGAINST: &str = key::AGAINST.path;
 
 /// The value of `against` that asks for the strongest attack.
 pub(crate) const HALF: &str = "half of the honest";
@@ -278,7 +278,7 @@ fn mislead(case: &mut Case<'_>) {
     }
     if !liars.is_empty() {
         let written: Vec<NodeId> =
-            case.root.at(MISLEADING).and_then(|it| it.read().ok()).unwrap_or_default();
-        case.set(MISLEADING, &json!([written, liars].concat()), Origin(0));
+            case.root.at(key::MISLEADING.path).and_then(|it| it.read().ok()).unwrap_or_default();
+        case.set(key::MISLEADING.path, &json!([written, liars].concat()), Origin(0));
     }
 }

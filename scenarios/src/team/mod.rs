@@ -23,13 +23,19 @@ pub(crate) use self::give::UNWEIGHTED;
 pub(crate) use self::give::options_for;
 pub(crate) use self::nodes::name_machines;
 use crate::base::diagnostic::Diagnostic;
+use crate::base::key;
 
 pub(crate) const TEAM: &str = "team";
-pub(crate) const NODES: &str = "protocol.nodes";
-const WEIGHTS: &str = "protocol.voters.weights";
+/// Remarks on the screen, and keys of single agents. Both are named like settings.
+pub(crate) const ABOUT_TAIL: &str = "workload.thinking.tail";
+pub(crate) const ABOUT_TRUTH: &str = "workload.truth.source";
+pub(crate) const COMPETENCE: &str = "workload.competence";
+pub(crate) const OPINION: &str = "workload.opinion";
+
+pub(crate) const NODES: &str = key::NODES.path;
 
 /// What a lease calls the thinking time of its workers.
-pub(crate) const TAKES: &str = "protocol.takes";
+pub(crate) const TAKES: &str = key::TAKES.path;
 
 /// The lists with an entry for each agent.
 pub(crate) const BY_AGENT: [&str; 11] = [
@@ -43,7 +49,7 @@ pub(crate) const BY_AGENT: [&str; 11] = [
     "workload.call_hangs",
     "workload.provider",
     TAKES,
-    WEIGHTS,
+    key::VOTERS_WEIGHTS.path,
 ];
 
 /// The keys of a workload that say what agents think or answer.

@@ -9,9 +9,10 @@ use sim_core::target::Target;
 
 use super::names::{self, Names};
 use super::panel::by_name;
-use super::{Case, NODES, WEIGHTS};
+use super::{Case, NODES};
 use crate::base::diagnostic::{Diagnostic, clean, did_you_mean};
 use crate::base::document::{at_mut, entry_mut, items, items_mut, text_of};
+use crate::base::key;
 use crate::base::values::settings_at;
 
 /// The services of a protocol have their names also where its agents have none.
@@ -102,7 +103,7 @@ pub(super) fn replace_names(root: &mut Settings, names: &Names) {
     {
         *table = settings_at(&json!(by_node), table.origin);
     }
-    if let Some(table) = at_mut(root, WEIGHTS)
+    if let Some(table) = at_mut(root, key::VOTERS_WEIGHTS.path)
         && let Some(by_node) = keyed_by_node(table, names)
     {
         let weight = |node| by_node.get(&format!("n{node}")).cloned().unwrap_or(json!(1));

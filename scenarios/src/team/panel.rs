@@ -10,12 +10,13 @@ use super::Case;
 use crate::base::assumed::Assumed;
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{at_mut, entry_mut, items, items_mut, splice, take, text_of, word};
+use crate::base::key;
 use crate::base::values::settings_at;
 
 /// The setting that names the agents of a vote.
-pub(crate) const PANEL: &str = "workload.panel";
-pub(crate) const RULE: &str = "protocol.rule";
-pub(crate) const CASCADE: &str = "workload.cascade";
+pub(crate) const PANEL: &str = key::PANEL.path;
+pub(crate) const RULE: &str = key::RULE.path;
+pub(crate) const CASCADE: &str = key::CASCADE.path;
 /// The rule that takes the middle one of the grades.
 pub(crate) const MEDIAN: &str = "median";
 /// What follows the name of a model in a panel of all its samples.

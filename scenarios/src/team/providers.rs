@@ -11,11 +11,11 @@ use sim_core::workload::Workload;
 use super::calls::{gives_up, refuse, slowest_attempt};
 use super::{Case, Team};
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::base::numbers::{spoken, times};
 use crate::base::values::plain;
 
-pub(crate) const DOWN: &str = "workload.provider_down";
-const BACKOFF: &str = "workload.call_backoff";
+pub(crate) const DOWN: &str = key::PROVIDER_DOWN.path;
 
 /// The calls that a team at work makes before an outage that has no time, and misses during it.
 const CALLS_AROUND_OUTAGE: u64 = 3;
@@ -112,7 +112,11 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
         case.remark("workload.provider", "all agents share one provider".to_owned());
     }
     let backoff = spoken(Providers::BACKOFF.as_millis_f64());
-    case.assume(BACKOFF, &json!(Providers::BACKOFF), &format!("retries back off from {backoff}"));
+    case.assume(
+        key::CALL_BACKOFF.path,
+        &json!(Providers::BACKOFF),
+        &format!("retries back off from {backoff}"),
+    );
     case.assume("workload.call_jitter", &json!(true), "pauses have jitter");
 
     if providers.has_limits() && providers.obeys_retry_after.is_none() {
@@ -222,6 +226,6 @@ fn refuse_other_loads(providers: &Providers, case: &mut Case<'_>) {
     if providers.call_backoff.is_some_and(|pause| pause < Providers::SHORTEST_BACKOFF) {
         let label =
             format!("at least {}, since a refusal takes no time", Providers::SHORTEST_BACKOFF);
-        refuse(case, BACKOFF, "`call_backoff` is too short".to_owned(), &label);
+        refuse(case, key::CALL_BACKOFF.path, "`call_backoff` is too short".to_owned(), &label);
     }
 }

@@ -11,6 +11,7 @@ use sim_core::time::Duration;
 use super::{Case, TEAM, is_open};
 use crate::base::diagnostic::clean;
 use crate::base::document::{at_mut, items, text_of};
+use crate::base::key;
 use crate::base::numbers::and;
 use crate::base::values::settings_at;
 
@@ -99,7 +100,7 @@ fn resolve_vetoes(case: &mut Case<'_>, nodes: u32) {
 
 /// `first half` and `second half` in a quorum.
 fn resolve_halves(case: &mut Case<'_>, nodes: u32) {
-    const PATH: &str = "protocol.quorum";
+    const PATH: &str = key::QUORUM.path;
     let middle = nodes.div_ceil(2);
     for (half, members) in [("first half", 0..middle), ("second half", middle..nodes)] {
         if let Some(Value::Text(quorum)) = at_mut(case.root, PATH).map(|it| &mut it.value)

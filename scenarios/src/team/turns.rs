@@ -9,15 +9,12 @@ use super::calls::{refuse, slowest_call};
 use super::panel::{CASCADE, PANEL, RULE};
 use super::{Case, Team};
 use crate::base::document::{items, take_at, text_of};
+use crate::base::key;
 use crate::base::numbers::{spoken, times};
-
-const ASK: &str = "workload.ask";
-const NEXT: &str = "workload.ask_next_after";
-const DEADLINE: &str = "protocol.deadline";
 
 /// Writes a panel or a cascade of agents without recorded answers as the groups that it asks.
 pub(super) fn from_panel(case: &mut Case<'_>) {
-    if case.root.at("workload.answers").is_some() || case.root.at(ASK).is_some() {
+    if case.root.at("workload.answers").is_some() || case.root.at(key::ASK.path).is_some() {
         return;
     }
     for (path, later) in [(CASCADE, 1), (PANEL, 0)] {
@@ -27,13 +24,17 @@ pub(super) fn from_panel(case: &mut Case<'_>) {
             let (first, last) = names.split_at(names.len() - later);
             take_at(case.root, path);
             let groups = [first, last].into_iter().filter(|group| !group.is_empty());
-            return case.set(ASK, &groups.map(|group| json!(group)).collect(), written.origin);
+            return case.set(
+                key::ASK.path,
+                &groups.map(|group| json!(group)).collect(),
+                written.origin,
+            );
         }
     }
 }
 
 pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
-    let turns = case.root.at(ASK).map(items).unwrap_or_default().to_vec();
+    let turns = case.root.at(key::ASK.path).map(items).unwrap_or_default().to_vec();
     if !turns.iter().any(|turn| matches!(turn.value, Value::List(_))) {
         return;
     }
@@ -42,7 +43,7 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
         case.root.at("protocol.quorum").is_some_and(|it| text_of(it) != Some("majority"));
     if case.entry.name != "voting" || has_quorum {
         let title = "only a vote with a rule asks groups in turn".to_owned();
-        return refuse(case, ASK, title, "run consensus-voting, without a `quorum`");
+        return refuse(case, key::ASK.path, title, "run consensus-voting, without a `quorum`");
     }
 
     // The wait leaves a second for the network.
@@ -50,15 +51,20 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
     let slowest = slowest_call(case.root).max(recorded.max().unwrap_or_default());
     let usual = Duration::from_secs(slowest.as_nanos() / 1_000_000_000 + 2);
     let words = |what: &str, time: Duration| format!("{what} {}", spoken(time.as_millis_f64()));
-    let deadline = case.root.at(DEADLINE).and_then(|it| it.read::<Duration>().ok());
+    let deadline = case.root.at(key::DEADLINE.path).and_then(|it| it.read::<Duration>().ok());
     let share = deadline.map(|it| Duration::from_nanos(it.as_nanos() / turns.len() as u64));
     if turns.len() > 1 {
         let pause = share.map_or(usual, |share| share.min(usual));
-        case.assume(NEXT, &json!(pause), &words("a silent group is given up after", pause));
+        case.assume(
+            key::ASK_NEXT_AFTER.path,
+            &json!(pause),
+            &words("a silent group is given up after", pause),
+        );
     }
-    let pause = case.root.at(NEXT).and_then(|it| it.read().ok()).unwrap_or_default();
+    let pause =
+        case.root.at(key::ASK_NEXT_AFTER.path).and_then(|it| it.read().ok()).unwrap_or_default();
     let deadline = (times(pause, turns.len() as u64 - 1) + usual).min(Duration::LONGEST);
-    case.assume(DEADLINE, &json!(deadline), &words("deadline", deadline));
+    case.assume(key::DEADLINE.path, &json!(deadline), &words("deadline", deadline));
 
     case.assume(RULE, &json!("plurality"), "the most frequent answer wins");
     let is_plurality = case.root.at(RULE).and_then(text_of) == Some("plurality");

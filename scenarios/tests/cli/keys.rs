@@ -313,3 +313,71 @@ fn defaults_get_no_warning() {
         assert_eq!(notes(&kept), [""; 0], "{}", entry.name);
     }
 }
+
+/// A schema with those that it refers to or chooses among.
+fn forms<'a>(schema: &'a Json, definitions: &'a Json) -> Vec<&'a Json> {
+    let name = schema["$ref"].as_str().and_then(|it| it.rsplit('/').next());
+    let named = name.map(|name| &definitions[name.replace("%20", " ")]);
+    let listed =
+        ["anyOf", "oneOf", "allOf"].into_iter().filter_map(|it| schema[it].as_array()).flatten();
+    let inner = named.into_iter().chain(listed).flat_map(|it| forms(it, definitions));
+    [schema].into_iter().chain(inner).collect()
+}
+
+/// What is wrong with a line of `base/key.rs`, if anything.
+fn flaw(whole: &Json, path: &str, declared: &str) -> Option<String> {
+    let (definitions, mut steps) = (&whole["definitions"], path.split('.'));
+    let section = steps.next()?;
+    let mut found = Vec::from_iter(whole["properties"].get(section));
+    for (name, schema) in definitions.as_object()? {
+        found.extend(
+            (path != section && name.starts_with(&format!("{section} "))).then_some(schema),
+        );
+    }
+    for step in steps {
+        let all = found.iter().flat_map(|it| forms(it, definitions));
+        found = all.filter_map(|it| it["properties"].get(step)).collect();
+    }
+    if found.is_empty() {
+        return Some(format!("there is no key {path}"));
+    }
+
+    let all = Vec::from_iter(found.iter().flat_map(|it| forms(it, definitions)));
+    let types = all.iter().flat_map(|it| {
+        it["type"].as_array().map_or(std::slice::from_ref(&it["type"]), Vec::as_slice)
+    });
+    let has_only =
+        |wanted: &str| types.filter_map(Json::as_str).all(|it| it == wanted || it == "null");
+    let fits = match declared.split('<').next()? {
+        "Json" => true,
+        "u64" => has_only("integer"),
+        "bool" => has_only("boolean"),
+        "String" => has_only("string"),
+        "Vec" => has_only("array"),
+        name => all.iter().any(|it| it["$ref"] == format!("#/definitions/{name}")),
+    };
+    (!fits).then(|| format!("{path} is no {declared}"))
+}
+
+#[test]
+fn each_declared_key_has_its_type_in_the_schema() {
+    let whole: Json =
+        serde_json::from_str(&Desk::new("declared-keys").synod(&["schema"]).out).unwrap();
+    let (_, table) = include_str!("../../src/base/key.rs").split_once("\nkeys! {").unwrap();
+    let declared = Vec::from_iter(table.lines().filter_map(|line| {
+        let (path, rest) = line.split_once(" = \"")?.1.split_once("\": ")?;
+        Some((path, rest.split([',', ';']).next()?))
+    }));
+    assert!(declared.len() > 150, "only {} keys", declared.len());
+    assert_eq!(
+        Vec::from_iter(declared.iter().filter_map(|(path, it)| flaw(&whole, path, it))),
+        [""; 0]
+    );
+
+    assert_eq!(flaw(&whole, "protocol.nodez", "u64").unwrap(), "there is no key protocol.nodez");
+    assert_eq!(flaw(&whole, "protocol.heartbeat", "u64").unwrap(), "protocol.heartbeat is no u64");
+    assert_eq!(
+        flaw(&whole, "protocol.nodes", "Duration").unwrap(),
+        "protocol.nodes is no Duration"
+    );
+}

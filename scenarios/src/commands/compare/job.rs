@@ -29,6 +29,7 @@ use self::measures::Measures;
 use crate::arguments::{CompareArgs, Format};
 use crate::base::edit::Edits;
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::load::mechanism;
@@ -191,7 +192,8 @@ fn study(
         }
     }
 
-    let own = args.seeds.clone().or(written.has("sweep.seeds").then(|| scenarios[0].seeds.clone()));
+    let own =
+        args.seeds.clone().or(written.has(key::SEEDS.path).then(|| scenarios[0].seeds.clone()));
     let mut seeds = lineup.held_out(own.clone().unwrap_or(Seeds::Range(0, lineup.runs())));
     if own.is_none() {
         seeds = seeds.first(coordinators.iter().map(|it| it.most_runs).max().unwrap_or_default());
@@ -243,7 +245,7 @@ fn load(mechanism: &str, edits: &Edits) -> Result<Scenario, Error> {
 
 /// What only a comparison of named sides can do.
 fn refuse_other_requests(job: Job, args: &CompareArgs, written: &Written) -> Result<(), Error> {
-    let times = ["horizon", "workload.until", "workload.step"];
+    let times = ["horizon", key::UNTIL.path, key::STEP.path];
     let is_shared = |key: &&str| {
         *key == "nodes" || job == Job::Decision && (*key == "deadline" || OF_COUNTING.contains(key))
     };
@@ -253,11 +255,11 @@ fn refuse_other_requests(job: Job, args: &CompareArgs, written: &Written) -> Res
             "provider_down, since it takes each `provider` down in turn",
         ),
         (
-            written.has("workload.ask") || written.has("workload.cascade"),
+            written.has(key::ASK.path) || written.has(key::CASCADE.path),
             "`ask` or `cascade`, since each coordinator chooses whom to ask",
         ),
-        (written.has("fault"), "a fault, since it brings its own"),
-        (written.has("expect") || !args.fail_on.is_empty(), "a limit"),
+        (written.has(key::FAULT.path), "a fault, since it brings its own"),
+        (written.has(key::EXPECT.path) || !args.fail_on.is_empty(), "a limit"),
         (!written.keys("protocol").iter().all(is_shared), "a key of one protocol"),
         (times.iter().any(|path| written.has(path)), "a duration or a step, since it chooses them"),
         (!args.over.is_empty(), "several values of a setting"),

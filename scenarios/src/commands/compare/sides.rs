@@ -11,6 +11,7 @@ use crate::arguments::CompareArgs;
 use crate::base::diagnostic::{clean, did_you_mean};
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::registry;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
@@ -314,20 +315,17 @@ fn configurations(
     protocols.dedup();
 
     // An axis over a part of the identity stays an axis of each protocol.
-    let all: Vec<(String, Edit)> =
-        if sweeps(&["protocol.like", "protocol.mutant", "protocol.label"]) {
-            let protocols = protocols.iter().filter(|_| sweeps(&PROTOCOL_AXES));
-            protocols
-                .map(|name| ((*name).to_owned(), Edit::of_text("protocol.kind", name)))
-                .collect()
-        } else {
-            let names = selection::identities(scenario.points.iter());
-            if names.len() == protocols.len() && names.len() > 1 {
-                released_names
-                    .extend(names.iter().cloned().zip(protocols.iter().map(|it| (*it).to_owned())));
-            }
-            names.into_iter().map(|name| (name.clone(), selection::setting(&[name]))).collect()
-        };
+    let all: Vec<(String, Edit)> = if sweeps(&[key::LIKE.path, key::MUTANT.path, key::LABEL.path]) {
+        let protocols = protocols.iter().filter(|_| sweeps(&PROTOCOL_AXES));
+        protocols.map(|name| ((*name).to_owned(), Edit::of_text(key::KIND.path, name))).collect()
+    } else {
+        let names = selection::identities(scenario.points.iter());
+        if names.len() == protocols.len() && names.len() > 1 {
+            released_names
+                .extend(names.iter().cloned().zip(protocols.iter().map(|it| (*it).to_owned())));
+        }
+        names.into_iter().map(|name| (name.clone(), selection::setting(&[name]))).collect()
+    };
     if all.len() > 1 { all } else { Vec::new() }
 }
 
@@ -459,12 +457,12 @@ fn load(
         Edit::new("protocol", &json!({ "kind": kind, "nodes": nodes })),
         Edit::new("expect", &json!([])),
     ];
-    set.extend(system.map(|_| Edit::of_text("protocol.like", reference)));
+    set.extend(system.map(|_| Edit::of_text(key::LIKE.path, reference)));
     if sweeps_protocol {
         terminal.note(&format!(
             "{faults} sweeps over keys of its own protocol; these axes are ignored; defaults are used"
         ));
-        set.push(Edit::new("sweep.over", &json!({})));
+        set.push(Edit::new(key::OVER.path, &json!({})));
     }
     Ok(vec![(reference.to_owned(), one(faults, set)?)])
 }
@@ -570,7 +568,7 @@ fn read(
     let name_of = |point: &reports::row::Point| {
         let planned = plan.as_ref().and_then(|plan| point_of_id(plan, &point.id));
         planned
-            .filter(|it| it.param("protocol.like").is_none())
+            .filter(|it| it.param(key::LIKE.path).is_none())
             .map_or_else(|| clean(&point.protocol), identity)
     };
     let names: BTreeMap<String, String> =

@@ -9,6 +9,7 @@ use crate::arguments::FrontierArgs;
 use crate::base::diagnostic::clean;
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
 use crate::commands::honoured::{self, Topic};
@@ -86,7 +87,7 @@ impl<'a> Search<'a> {
                     .to_owned(),
             });
         }
-        let has_expectations = written.has("expect");
+        let has_expectations = written.has(key::EXPECT.path);
         written.complete(&mut laid, vec![CommandDefault::new("allow_unsafe", json!(true), "")]);
 
         let base = load(args, &laid, &[])?;
@@ -120,10 +121,7 @@ impl<'a> Search<'a> {
         let liars = contract.safety.byzantine > 0;
         let numbers = |from: u32, to: u32| (from..=to).map(|number| number.to_string()).collect();
         if axes.is_empty() {
-            axes.push(Axis {
-                path: "protocol.nodes".to_owned(),
-                values: numbers(nodes, nodes + 6),
-            });
+            axes.push(Axis { path: key::NODES.path.to_owned(), values: numbers(nodes, nodes + 6) });
         }
         if axes.len() == 1 {
             let path = if liars { LIARS } else { CRASHES };

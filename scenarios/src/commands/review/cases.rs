@@ -5,6 +5,7 @@ use sim_core::id::NodeId;
 use sim_core::time::{Duration, DurationRange};
 
 use super::request::{Failure, Level, Request};
+use crate::base::key::{self, Key};
 use crate::load::open::{Open, Roles, Shard};
 use crate::load::placement::PLACEMENT;
 use crate::load::point::Point;
@@ -96,14 +97,14 @@ pub(super) fn of(
     written: &Written,
     shard: Option<&Shard>,
 ) -> Vec<Case> {
-    let is_leader_fixed = written.has("protocol.first_leader");
+    let is_leader_fixed = written.has(key::FIRST_LEADER.path);
     let open = Open { point: healthy, is_leader_fixed, shard };
 
     let mut all = without_failure(&open, written);
     for case in targets(request, healthy, written) {
         all.extend(open.under_failure(&case.hit).iter().map(|roles| case.with(roles)));
     }
-    let has_times = ["horizon", "workload.until"].iter().any(|path| written.has(path));
+    let has_times = ["horizon", key::UNTIL.path].iter().any(|path| written.has(path));
     if has_times || healthy.simulation.controller().is_none() {
         return all;
     }
@@ -119,26 +120,28 @@ fn with_times(cases: Vec<Case>, request: &Request, healthy: &Point) -> Vec<Case>
     /// For an election among the voters, and for a replaced primary to step down.
     const MARGIN: Duration = Duration::from_secs(15);
 
-    let protocol = healthy.resolved()["protocol"].take();
-    let time =
-        |key: &str| serde_json::from_value::<Duration>(protocol[key].clone()).unwrap_or_default();
+    let resolved = healthy.resolved();
+    let time = |key: Key<Duration>| key.of(&resolved).unwrap_or_default();
 
     // After one period, each heartbeat is in its random phase.
-    let first = healthy.simulation.workload().start + START_UP + time("heartbeat") + time("lag");
-    let phase = Duration::from_nanos(time("heartbeat").as_nanos() / PHASES);
+    let first =
+        healthy.simulation.workload().start + START_UP + time(key::HEARTBEAT) + time(key::LAG);
+    let phase = Duration::from_nanos(time(key::HEARTBEAT).as_nanos() / PHASES);
     // A primary that counts its own backups stops only once they lag.
-    let counts_backups = protocol["acks"].is_number()
-        && protocol["min_in_sync"] != 1
-        && time("max_lag") < Duration::LONGEST;
+    let counts_backups = key::ACKS.at(&resolved).is_number()
+        && key::MIN_IN_SYNC.at(&resolved) != 1
+        && time(key::MAX_LAG) < Duration::LONGEST;
     let until_noticed =
-        time("session").max(if counts_backups { time("max_lag") } else { Duration::ZERO });
+        time(key::SESSION).max(if counts_backups { time(key::MAX_LAG) } else { Duration::ZERO });
 
     let (mut timed, mut turn) = (Vec::new(), 0);
     for case in cases {
         let (lasts, turns) = match case.failures[..] {
             [] => (Duration::ZERO, 1),
             // What a cut-off primary still accepts depends on its last heartbeat, and no other case shows that.
-            [Failure::Cut(_), ..] if case.hit.contains(&case.leader) && protocol["acks"] == 1 => {
+            [Failure::Cut(_), ..]
+                if case.hit.contains(&case.leader) && key::ACKS.at(&resolved) == 1 =>
+            {
                 (request.cut, PHASES)
             }
             [Failure::Cut(_), ..] => (request.cut, 1),
@@ -149,12 +152,12 @@ fn with_times(cases: Vec<Case>, request: &Request, healthy: &Point) -> Vec<Case>
             turn += 1;
             let (at, mut case) = (DurationRange { min, max: min + phase }, case.clone());
             if !case.failures.is_empty() {
-                case.settings["fault"][0]["at"] = json!(at);
+                case.settings[key::FAULT.path][0]["at"] = json!(at);
             }
             if turns > 1 {
                 case.label += &format!("{AT}{at}");
             }
-            case.settings["workload.until"] = json!(at.max + lasts + MARGIN);
+            case.settings[key::UNTIL.path] = json!(at.max + lasts + MARGIN);
             timed.push(case);
         }
     }
@@ -204,7 +207,7 @@ fn targets(request: &Request, healthy: &Point, written: &Written) -> Vec<Case> {
             // A cut within a region has clients on both sides, or nobody would write to a primary that is cut off.
             if failure.is_cut() && level != Level::Region && !written.has(PLACEMENT) {
                 let places = on_both_sides(deployment, &hit);
-                settings["workload.clients"] =
+                settings[key::CLIENTS.path] =
                     json!(healthy.simulation.workload().clients.max(places.len() as u32));
                 settings[PLACEMENT] = json!(places);
             }

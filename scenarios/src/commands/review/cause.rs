@@ -5,6 +5,7 @@ use sim_core::outcome::{Measure, Outcome};
 
 use super::cases::Case;
 use super::grid::{Cell, Loss, Outage};
+use crate::base::key;
 use crate::base::numbers::spoken;
 use crate::findings::loss::{FAILOVER, LOST_WRITES};
 use crate::findings::status::Status;
@@ -120,8 +121,8 @@ fn of_outage(cell: &Cell<'_>, group: &GroupResult<'_>) -> Option<Cause> {
 }
 
 fn without_quorum(point: &Point, shortfall: &str) -> Cause {
-    let protocol = point.resolved()["protocol"].take();
-    if shortfall.contains("eligible") && !protocol["lag_bytes"].is_null() {
+    let resolved = point.resolved();
+    if shortfall.contains("eligible") && !key::LAG_BYTES.at(&resolved).is_null() {
         let names = ["maximum_lag_on_failover", "max_promotion_lag"];
         let what = "every replica is too far behind to be promoted";
         return Cause::new(what, "replicas too far behind", setting(point, &names));
@@ -136,7 +137,7 @@ fn without_quorum(point: &Point, shortfall: &str) -> Cause {
         &["layouts and server_file.voters"]
     } else if !shortfall.contains("eligible") {
         &["layouts"]
-    } else if protocol["max_in_sync"].is_number() {
+    } else if key::MAX_IN_SYNC.at(&resolved).is_number() {
         &["synchronous_node_count", "max_in_sync"]
     } else {
         &["layouts"]
@@ -156,8 +157,7 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
     const SESSION: [&str; 4] =
         ["ttl", "down-after-milliseconds", "broker.session.timeout.ms", "session"];
     let point = cell.result.point;
-    let (protocol, has_controller) =
-        (point.resolved()["protocol"].take(), point.simulation.controller().is_some());
+    let (resolved, has_controller) = (point.resolved(), point.simulation.controller().is_some());
 
     let has_split = has_split(worst);
     let failover = match worst.measures().find(|(metric, _)| metric.name == FAILOVER) {
@@ -193,7 +193,7 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
             setting(point, &of_client),
         ),
         Some(millis) => {
-            let names: &[&str] = match protocol["view_change_timeout"] {
+            let names: &[&str] = match key::VIEW_CHANGE_TIMEOUT.at(&resolved) {
                 _ if has_controller => &SESSION,
                 serde_json::Value::Null => &ELECTION,
                 _ => &["timeout_propose", "view_change_timeout"],
@@ -205,7 +205,7 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
             Cause::new(what, "slow failover", setting(point, names))
         }
         None if has_controller
-            && protocol["acks"] != 1
+            && key::ACKS.at(&resolved) != 1
             && !cell.case.hit.contains(&cell.case.leader) =>
         {
             let what = "the primary waits for a lost backup until that is dropped";
@@ -220,7 +220,7 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
 
 fn of_loss(loss: Loss, (case, result): (&Case, &PointResult<'_>)) -> Option<Cause> {
     let point = result.point;
-    let protocol = point.resolved()["protocol"].take();
+    let resolved = point.resolved();
     let cause = match loss {
         Loss::None => return None,
         Loss::All => {
@@ -235,11 +235,12 @@ fn of_loss(loss: Loss, (case, result): (&Case, &PointResult<'_>)) -> Option<Caus
             Cause { runs, ..Cause::new(what, "two primaries", setting(point, &names)) }
         }
         Loss::Span { .. } | Loss::Lag(_) => {
-            let is_asynchronous = protocol["acks"].as_u64().is_some_and(|copies| copies <= 1);
+            let is_asynchronous =
+                key::ACKS.at(&resolved).as_u64().is_some_and(|copies| copies <= 1);
             let names: &[&str] = match point.entry.problem {
                 "register" => &["consistency", "write_quorum"],
                 _ if is_asynchronous => &["synchronous_mode", "acks", "lag"],
-                _ if protocol["max_in_sync"].is_number() => {
+                _ if key::MAX_IN_SYNC.at(&resolved).is_number() => {
                     &["synchronous_node_count", "max_in_sync"]
                 }
                 _ => &["layouts"],

@@ -7,6 +7,7 @@ use super::cases::Case;
 use super::cause::{self, Cause};
 use super::request::{Failure, Request};
 use super::system::Design;
+use crate::base::key;
 pub(super) use crate::findings::loss::Loss;
 use crate::findings::loss::{FAILOVER, LOST_SPAN, LOST_WRITES};
 use crate::findings::outage::LostQuorum;
@@ -110,17 +111,14 @@ pub(super) struct Grid<'a> {
 /// Why a case never recovers.
 pub(super) fn shortfall(lost: LostQuorum, case: &Case, point: &Point) -> String {
     let ([left, size], voters) = (lost.nodes.map(u64::from), point.voters());
-    let setting = |key: &str| point.resolved()["protocol"][key].as_u64().unwrap_or(0);
-    let quorum = setting("voter_quorum").max(voters.len() as u64 / 2 + 1);
+    let quorum = point.get(key::VOTER_QUORUM).unwrap_or(0).max(voters.len() as u64 / 2 + 1);
+    let needed = point.get(key::MIN_IN_SYNC).unwrap_or(0);
     let spared = voters.iter().filter(|node| !case.hit.contains(node)).count() as u64;
 
     if !voters.is_empty() && spared < quorum {
         format!("{spared} of {} voters remain, and {quorum} are needed", voters.len())
-    } else if (1..setting("min_in_sync")).contains(&left) {
-        format!(
-            "{left} of {size} copies remain, and these settings need {} for a write",
-            setting("min_in_sync")
-        )
+    } else if (1..needed).contains(&left) {
+        format!("{left} of {size} copies remain, and these settings need {} for a write", needed)
     } else {
         format!("{left} of {size} {} remain", lost.members(point))
     }

@@ -4,6 +4,7 @@ use serde_json::{Value as Json, json};
 
 use super::grid::{Cell, CutOff, Grid, Loss, Outage, Row, widest};
 use super::request::{Failure, Level};
+use crate::base::key;
 use crate::base::numbers::{and, spoken};
 use crate::findings::caveat::Caveat;
 use crate::findings::evaluate::overturned;
@@ -20,13 +21,13 @@ use crate::study::result::PointResult;
 
 /// The assumptions of the points that decide a review.
 const DECISIVE: [&str; 7] = [
-    "protocol.voters",
-    "protocol.min_in_sync",
+    key::PROTOCOL_VOTERS.path,
+    key::MIN_IN_SYNC.path,
     "loop_wait",
     "witness",
-    "network.round_trip",
-    "workload.timeout",
-    "disk.kinds",
+    key::ROUND_TRIP.path,
+    key::TIMEOUT.path,
+    key::KINDS.path,
 ];
 
 const fn mark(status: Status) -> &'static str {

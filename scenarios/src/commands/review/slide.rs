@@ -7,11 +7,12 @@ use super::cause::Cause;
 use super::grid::{Cell, Grid, Row};
 use super::request::{Failure, Level};
 use super::screen;
+use crate::base::key;
 use crate::findings::status::Status;
 
 fn sketch(row: &Row<'_>) -> summary::Layout {
     let point = &row.points[0];
-    let has_leader = point.resolved()["protocol"]["first_leader"].is_number();
+    let has_leader = key::FIRST_LEADER.at(&point.resolved()).is_number();
     let shard = row.design.shard.as_ref().map_or(&[][..], |shard| &shard.machines);
     let mut layout = summary::Layout::default();
     layout.name = row.design.layout.name.replace(',', ", ");

@@ -11,6 +11,7 @@ use super::request::{EXAMPLE, Request, phrase};
 use super::usage;
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::terminal::Terminal;
 use crate::commands::honoured;
 use crate::load::defaults::schemas;
@@ -23,22 +24,20 @@ use crate::load::{pace, places};
 use crate::systems::deployment::{Deployment, MOST_IN_REVIEW, nodes};
 use crate::systems::server_file::ServerFile;
 
-const ROUND_TRIP: &str = "network.round_trip";
-
 const BY_LAYOUTS: &str = "layouts= gives the regions and the copies in each";
 
 /// The settings that a review makes itself, and what to write instead.
 const RESERVED: [(&str, &str); 6] = [
     (LAYOUT, BY_LAYOUTS),
-    ("network.regions", BY_LAYOUTS),
-    ("network.zones", BY_LAYOUTS),
-    ("network.witness", BY_LAYOUTS),
+    (key::REGIONS.path, BY_LAYOUTS),
+    (key::ZONES.path, BY_LAYOUTS),
+    (key::WITNESS.path, BY_LAYOUTS),
     ("fault", "failures= chooses among node, zone, region and cut"),
     ("expect", "its limits are rto, rpo and write"),
 ];
 
 /// The settings that count the copies. A file may have them, and each layout must then agree.
-const COPIES: [&str; 3] = ["protocol.nodes", "protocol.copies", "protocol.members"];
+const COPIES: [&str; 3] = [key::NODES.path, key::COPIES.path, key::PROTOCOL_MEMBERS.path];
 
 /// Whether a path is one of those, or a system's flag that stands for one.
 fn counts_copies(path: &str) -> bool {
@@ -296,7 +295,7 @@ impl<'a> System<'a> {
         let calm = Request { failures: Vec::new(), ..request.clone() };
         let (_, scenario) = self.design(layout.clone(), &calm, None)?;
         let point = &scenario.points[0];
-        for (_, timeout) in pace::timeouts(point.entry, &point.resolved()["protocol"]) {
+        for (_, timeout) in pace::timeouts(point.entry, &point.resolved()[key::PROTOCOL.path]) {
             request.cut = request.cut.max(timeout.max.saturating_add(timeout.max));
         }
         for limit in [request.rto, request.rpo].into_iter().flatten() {
@@ -329,8 +328,7 @@ impl<'a> System<'a> {
         let healthy = load(self.references, &design.edits)?;
 
         let point = &healthy.points[0];
-        design.has_reads =
-            point.resolved()["workload"]["reads"].as_str().is_some_and(|it| it != "0%");
+        design.has_reads = key::READS.at(&point.resolved()).as_str().is_some_and(|it| it != "0%");
         if design.has_reads && request.write.is_some() {
             let message = "the latency of a write cannot be measured among reads".to_owned();
             return Err(usage(message, "the same command with reads=0%"));
@@ -344,7 +342,7 @@ impl<'a> System<'a> {
             return Err(usage(message, "choose other failures=, or leave that layout out"));
         }
         design.cases = cases::of(request, point, &self.written, design.shard.as_ref());
-        design.set("sweep.point", &design.cases.iter().map(Case::point).collect());
+        design.set(key::POINT.path, &design.cases.iter().map(Case::point).collect());
 
         let expected = expectations(request, &design.cases);
         if !expected.is_empty() {
@@ -364,11 +362,11 @@ impl<'a> System<'a> {
     fn place(&self, design: &mut Design, layout: &Deployment, request: &Request) {
         design.set(LAYOUT, &json!(design.layout.parts));
         if let Some(racks) = request.racks.filter(|_| self.written.has(ServerFile::KEY)) {
-            design.set("server_file.racks", &json!(racks));
+            design.set(key::RACKS.path, &json!(racks));
         }
         if let Some(copies) = self.copies().filter(|copies| *copies < layout.copies()) {
             if let Some(others) = design.shard.as_ref().map(|shard| shard.others(layout, &[])) {
-                design.set("protocol.without_data", &json!(others));
+                design.set(key::WITHOUT_DATA.path, &json!(others));
                 let first =
                     layout.machines().map(|it| it.node).filter(|it| !others.contains(it)).min();
                 assert!(first == Some(NodeId(0)), "the first leader has a copy");
@@ -388,7 +386,7 @@ impl<'a> System<'a> {
         }
 
         if layout.regions.len() == 1 {
-            design.edits.set.retain(|argument| argument.path() != ROUND_TRIP);
+            design.edits.set.retain(|argument| argument.path() != key::ROUND_TRIP.path);
         }
     }
 
@@ -396,23 +394,25 @@ impl<'a> System<'a> {
         let with_clients =
             Vec::from_iter(layout.regions.iter().filter_map(cases::home).map(|(_, site)| site));
         let default = CommandDefault::new;
-        let mut defaults = vec![
-            default("sweep.seeds", json!("0..10"), ""),
-            default("network.latency", json!("1ms"), "round trips of 2 ms within a region"),
-            default("disk.sync", json!("2ms"), "fsync 2 ms"),
-            default("workload.clients", json!(with_clients.len()), "one client a region"),
-            default("workload.client_placement", json!(with_clients), ""),
-            // In a closed loop, no backlog grows during an outage.
-            default("workload.think", json!("100ms"), "100 ms between a client's writes")
-                .unless(&["workload.rate", "workload.operations", "workload.thinking"]),
-        ];
+        let mut defaults =
+            vec![
+                default(key::SEEDS.path, json!("0..10"), ""),
+                default(key::LATENCY.path, json!("1ms"), "round trips of 2 ms within a region"),
+                default(key::SYNC.path, json!("2ms"), "fsync 2 ms"),
+                default(key::CLIENTS.path, json!(with_clients.len()), "one client a region"),
+                default(key::CLIENT_PLACEMENT.path, json!(with_clients), ""),
+                // In a closed loop, no backlog grows during an outage.
+                default(key::THINK.path, json!("100ms"), "100 ms between a client's writes")
+                    .unless(&[key::RATE.path, key::OPERATIONS.path, key::THINKING.path]),
+            ];
         let are_known = layout.regions.iter().all(|it| places::find(&it.name).is_some());
         if layout.regions.len() > 1 && !are_known {
-            defaults.insert(2, default(ROUND_TRIP, json!("60ms"), "60 ms between regions"));
+            defaults
+                .insert(2, default(key::ROUND_TRIP.path, json!("60ms"), "60 ms between regions"));
         }
         if self.alone.entry.problem != "log" {
             defaults
-                .push(default("workload.reads", json!("0%"), "").unless(&["workload.operations"]));
+                .push(default(key::READS.path, json!("0%"), "").unless(&[key::OPERATIONS.path]));
         }
 
         design.assumed.extend(self.written.complete(&mut design.edits, defaults));

@@ -14,6 +14,7 @@ use sim_core::time::Duration;
 
 use super::dice::{Dice, part, time};
 use super::faults::Stage;
+use crate::base::key;
 use crate::debug::policy::Policy;
 use crate::debug::shrink::{expected_at, judged};
 use crate::load::draft::provenance::Provenance;
@@ -27,12 +28,6 @@ use sim_core::outcome::{Outcome, Verdict};
 
 /// The key of a protocol's schema that lists settings which only work together, or are not drawn alone.
 const FEATURES: &str = "x-features";
-
-/// The setting by which a protocol chooses among its own attacks.
-const ATTACK: &str = "protocol.attack";
-
-/// The setting by which a power failure of hosted code loses all that was not synced.
-const LOSES_ALL: &str = "protocol.loses_all";
 
 /// The places among the cases of a test at which all nodes lose their power. One of them may be the scenario itself.
 const BLACKOUTS: [u64; 2] = [1, 4];
@@ -135,7 +130,7 @@ pub(super) fn guarantees(point: &Point, property: &str) -> bool {
 }
 
 fn set(document: &mut Json, path: &str, value: Json) {
-    *path.split('.').fold(document, |table, key| &mut table[key]) = value;
+    *key::slot(document, path) = value;
 }
 
 impl<'a> Swarm<'a> {
@@ -157,10 +152,9 @@ impl<'a> Swarm<'a> {
         let mut swarm = Self::new(scenario);
         for base in &mut swarm.bases {
             (base.only, base.first_of_test) = (only, Some(first));
-            base.is_whole =
-                ["fault", "horizon", "workload.rate", "workload.start", "workload.until"]
-                    .into_iter()
-                    .any(&base.is_set);
+            base.is_whole = ["fault", "horizon", key::RATE.path, key::START.path, key::UNTIL.path]
+                .into_iter()
+                .any(&base.is_set);
         }
         swarm
     }
@@ -223,7 +217,7 @@ impl<'a> Swarm<'a> {
         // Some settings are refused only together with the load.
         let (point, way, drawn) = (0..4).find_map(|_| {
             let (mut document, way, drawn) = base.document(turn, &mut dice)?;
-            document["limits"]["events"] = json!(limit.min(events));
+            *key::EVENTS.slot(&mut document) = json!(limit.min(events));
             let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
             Some((point.ok()?, way, drawn))
         })?;
@@ -255,12 +249,12 @@ impl<'a> Swarm<'a> {
         let setup = case.point.simulation.setup();
         let patience = setup.patience.unwrap_or(self.bases[case.base].patience) * LONGER;
         let mut document = case.point.resolved();
-        document["limits"] = self.base(case)["limits"].clone();
-        document["patience"] = json!(patience);
-        document["horizon"] = json!(setup.horizon + patience * 2);
+        document[key::LIMITS.path] = self.base(case)[key::LIMITS.path].clone();
+        document[key::PATIENCE.path] = json!(patience);
+        document[key::HORIZON.path] = json!(setup.horizon + patience * 2);
         // Requests end when they did.
-        if document["workload"]["until"].is_null() && !document["workload"]["rate"].is_null() {
-            document["workload"]["until"] = json!(setup.horizon);
+        if key::UNTIL.at(&document).is_null() && !key::RATE.at(&document).is_null() {
+            *key::UNTIL.slot(&mut document) = json!(setup.horizon);
         }
         point::build(&self.scenario.name, point::settings(&document), Vec::new()).is_ok_and(
             |point| {
@@ -276,7 +270,7 @@ impl<'a> Swarm<'a> {
     /// Lifts the limit of the search on the events of a case.
     pub(crate) fn lift_limit(&self, case: &mut Case) {
         let mut document = case.point.resolved();
-        document["limits"] = self.base(case)["limits"].clone();
+        document[key::LIMITS.path] = self.base(case)[key::LIMITS.path].clone();
         let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
         if let Ok(point) = point {
             case.point = point;
@@ -304,10 +298,10 @@ impl<'a> Base<'a> {
             AUDITS.map(str::to_owned).into_iter().filter(|audit| !setup.check.contains(audit)),
         );
         if Policy::of(point.entry).sees_inside {
-            document["check"] = json!(check);
+            document[key::CHECK.path] = json!(check);
         }
         let mut with_member = document.clone();
-        with_member["fault"] = json!([{ "kind": "remove", "target": "n0", "at": "0s" }]);
+        with_member[key::FAULT.path] = json!([{ "kind": "remove", "target": "n0", "at": "0s" }]);
         let [schema, _] = (point.entry.keys)(&mut schemars::SchemaGenerator::default());
         let patience = setup.patience.unwrap_or_else(|| part(setup.horizon, 2));
         let mut unguaranteed = expected.clone();
@@ -371,7 +365,8 @@ impl<'a> Base<'a> {
         };
         let (mut document, drawn) =
             (self.document.clone(), programs.draw_incidents(number, self.only)?);
-        document["protocol"][INCIDENT] = json!([incidents(&self.document), &drawn].concat());
+        document[key::PROTOCOL.path][INCIDENT] =
+            json!([incidents(&self.document), &drawn].concat());
         Some((document, "drawn incidents", Vec::new()))
     }
 
@@ -387,7 +382,7 @@ impl<'a> Base<'a> {
         let (mut document, mut drawn, simulation) = self.settings(is_short, dice);
         let simulation = simulation.as_deref().unwrap_or(self.point.simulation.as_ref());
         let window = if is_short {
-            document["fault"] = json!([]);
+            document[key::FAULT.path] = json!([]);
             self.shorten(&mut document, &mut drawn, is_blackout, dice)
         } else {
             [
@@ -398,33 +393,35 @@ impl<'a> Base<'a> {
         let (contract, premises) = (simulation.contract(), simulation.premises());
         if contract.safety.synchrony.is_none()
             && !premises.in_order
-            && !(self.is_set)("network.fifo")
+            && !(self.is_set)(key::FIFO.path)
         {
-            set(&mut document, "network.fifo", json!(dice.one_in(3)));
-            drawn.push("network.fifo".to_owned());
+            set(&mut document, key::FIFO.path, json!(dice.one_in(3)));
+            drawn.push(key::FIFO.path.to_owned());
         }
         // No crash can come during a sync that takes no time.
-        let is_instant = document["disk"]["sync"] == json!(Duration::ZERO);
-        if Policy::of(self.point.entry).aims_at_disk && is_instant && !(self.is_set)("disk.sync") {
-            set(&mut document, "disk.sync", json!("100us"));
-            drawn.push("disk.sync".to_owned());
+        let is_instant = *key::SYNC.at(&document) == json!(Duration::ZERO);
+        if Policy::of(self.point.entry).aims_at_disk && is_instant && !(self.is_set)(key::SYNC.path)
+        {
+            set(&mut document, key::SYNC.path, json!("100us"));
+            drawn.push(key::SYNC.path.to_owned());
         }
         let stage = Stage {
-            has_program: (self.is_set)(ATTACK) || drawn.iter().any(|path| path == ATTACK),
-            has_rate: !document["workload"]["rate"].is_null(),
+            has_program: (self.is_set)(key::ATTACK.path)
+                || drawn.iter().any(|path| path == key::ATTACK.path),
+            has_rate: !key::RATE.at(&document).is_null(),
             window,
             ..self.stage(simulation)
         };
-        let own = document["fault"].as_array().cloned().unwrap_or_default();
+        let own = document[key::FAULT.path].as_array().cloned().unwrap_or_default();
         let mut schedule = if is_blackout { stage.blackout() } else { stage.schedule(turn, dice) };
-        if is_blackout && stage.allows(FaultKind::Crash) && !(self.is_set)(LOSES_ALL) {
-            set(&mut document, LOSES_ALL, json!(true));
-            drawn.push(LOSES_ALL.to_owned());
+        if is_blackout && stage.allows(FaultKind::Crash) && !(self.is_set)(key::LOSES_ALL.path) {
+            set(&mut document, key::LOSES_ALL.path, json!(true));
+            drawn.push(key::LOSES_ALL.path.to_owned());
         }
         for fault in &mut schedule {
             self.postpone(fault, ["at", "until"]);
         }
-        document["fault"] = json!([own, schedule].concat());
+        document[key::FAULT.path] = json!([own, schedule].concat());
         (
             document,
             if is_short { SHORT } else { "drawn settings and faults, at full length" },
@@ -490,7 +487,7 @@ impl<'a> Base<'a> {
             // Some bugs need several rare settings, and most need the protocol to make progress.
             let share = dice.pick(&[1, 1, 2, 4]) + attempt / 2;
             settings.retain(|(path, _)| {
-                path != "protocol.nodes" && path != "workload.rate" && dice.one_in(share)
+                path != key::NODES.path && path != key::RATE.path && dice.one_in(share)
             });
             if !self.features.is_empty() && dice.one_in(3) {
                 let feature = dice.pick(&self.features);
@@ -503,7 +500,7 @@ impl<'a> Base<'a> {
                     .iter()
                     .any(|key| (self.is_set)(&format!("workload.{key}")))
             {
-                settings.push(("workload.impartial".to_owned(), json!(!dice.one_in(5))));
+                settings.push((key::IMPARTIAL.path.to_owned(), json!(!dice.one_in(5))));
             }
             settings.retain(|(path, _)| !(self.is_set)(path));
             // Settings that are allowed to be unsafe could become so for another reason.
@@ -511,14 +508,14 @@ impl<'a> Base<'a> {
                 self.point.allowed.is_empty() || !path.starts_with("protocol.")
             });
             let is_fixed = !is_short
-                || (self.is_set)("protocol.nodes")
+                || (self.is_set)(key::NODES.path)
                 || !self.point.simulation.setup().network.regions.is_empty();
             let services = crate::base::registry::services(self.point.entry);
             let few: &[u32] = match self.point.simulation.contract().safety.byzantine {
                 0 => &[3, 3, 3, 3, 4, 4, 5, 5],
                 _ => &[4, 4, 4, 4, 4, 3, 5, 6, 7],
             };
-            let needed = settings.iter().position(|(path, _)| path == "protocol.nodes");
+            let needed = settings.iter().position(|(path, _)| path == key::NODES.path);
             let needed = needed.and_then(|at| u32::try_from(settings.remove(at).1.as_u64()?).ok());
             let nodes = if is_fixed || attempt > 4 {
                 own
@@ -526,13 +523,13 @@ impl<'a> Base<'a> {
                 needed.unwrap_or_else(|| dice.pick(few)) + services
             };
             let mut document = self.document.clone();
-            document["protocol"]["nodes"] = json!(nodes);
+            *key::NODES.slot(&mut document) = json!(nodes);
             // Where each node has its client, that stays so.
             for key in ["clients", "requests"]
                 .into_iter()
-                .filter(|key| self.document["workload"][key] == own - services)
+                .filter(|key| self.document[key::WORKLOAD.path][key] == own - services)
             {
-                document["workload"][key] = json!(nodes - services);
+                document[key::WORKLOAD.path][key] = json!(nodes - services);
             }
             for (path, value) in &settings {
                 set(&mut document, path, value.clone());
@@ -550,12 +547,17 @@ impl<'a> Base<'a> {
 
     /// The protocol with these settings, if it accepts them.
     fn trial(&self, document: &Json, nodes: u32) -> Option<Box<dyn Simulation>> {
-        let protocol = variant::config(&point::settings(&document["protocol"]), self.point.entry);
+        let protocol =
+            variant::config(&point::settings(&document[key::PROTOCOL.path]), self.point.entry);
         let own = self.point.simulation.setup();
         let mut setup = Setup::new(nodes, own.horizon);
         setup.network.regions.clone_from(&own.network.regions);
         let built = shielded(|| {
-            (self.point.entry.build)(&protocol, &point::settings(&document["workload"]), setup)
+            (self.point.entry.build)(
+                &protocol,
+                &point::settings(&document[key::WORKLOAD.path]),
+                setup,
+            )
         });
         let simulation = built.ok()?.ok()?;
         let errors = shielded(|| simulation.config_errors()).ok()?;
@@ -604,9 +606,9 @@ impl<'a> Base<'a> {
                 ("rate", json!(format!("{:.3}/s", rate.max(0.001)))),
             ];
             for (key, value) in keys {
-                document["workload"][key] = value;
+                document[key::WORKLOAD.path][key] = value;
             }
-            self.postpone(&mut document["workload"], ["start", "until"]);
+            self.postpone(&mut document[key::WORKLOAD.path], ["start", "until"]);
         } else if dice.one_in(3) && self.point.simulation.premises().asked_within.is_none() {
             load.push(("ready_after", json!(format!("0ms..{span}"))));
         }
@@ -621,8 +623,7 @@ impl<'a> Base<'a> {
         }
         for (key, value) in load {
             let path = format!("workload.{key}");
-            let is_of_machines =
-                key == "clients" && document["protocol"]["client"]["count"].is_number();
+            let is_of_machines = key == "clients" && key::CLIENT_COUNT.at(document).is_number();
             if !(self.is_set)(&path) && !is_of_machines {
                 set(document, &path, value);
                 drawn.push(path);
@@ -631,9 +632,9 @@ impl<'a> Base<'a> {
         // Timeouts that double while the faults last take a few times as long to run out.
         let longest = span + (span + timeout * 3) * 2;
         let patience = self.patience + longest * 2;
-        document["patience"] = time(patience);
-        document["horizon"] = json!(self.start_up + start + longest + patience * 2);
-        document["linger"] = time(self.point.simulation.setup().linger.min(timeout));
+        document[key::PATIENCE.path] = time(patience);
+        document[key::HORIZON.path] = json!(self.start_up + start + longest + patience * 2);
+        document[key::LINGER.path] = time(self.point.simulation.setup().linger.min(timeout));
         document["gst"] = json!("auto");
         [start, span]
     }

@@ -10,6 +10,7 @@ use super::draw::Run;
 use super::origin::{self, Origin};
 use super::{Budget, Corpus, Observer, Search, Tally};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::debug::shrink::{self, Failure, MOST_TRIES, OTHERS, Rules, Shrunk, Task, cost};
 use crate::load::point::Point;
@@ -186,7 +187,7 @@ impl Search<'_> {
         let mut paths;
         if self.request.test.is_some() {
             paths = Vec::from_iter(origin::settings_of(written).into_iter().map(|(path, _)| path));
-            paths.retain(|path| path != "workload.clients");
+            paths.retain(|path| path != key::CLIENTS.path);
             for place in 0..written.simulation.setup().faults.len() {
                 paths.push(format!("fault[{place}]"));
             }
@@ -197,7 +198,7 @@ impl Search<'_> {
 
         // No contract says how few nodes an expected property needs.
         if !self.swarm.unguaranteed(case).is_empty() {
-            paths.push("protocol.nodes".to_owned());
+            paths.push(key::NODES.path.to_owned());
         }
         paths
     }

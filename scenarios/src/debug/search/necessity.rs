@@ -8,6 +8,7 @@ use serde_json::Value as Json;
 use sim_core::outcome::Verdict;
 
 use super::{Finding, Search};
+use crate::base::key;
 use crate::debug::shrink::Failure;
 use crate::load::label;
 use crate::load::point::{self, Point, at};
@@ -45,7 +46,7 @@ impl Search<'_> {
         let faults = &small.simulation.setup().faults;
         for (place, spec) in faults.iter().enumerate().take(MOST_FAULTS) {
             let mut without = document.clone();
-            if let Json::Array(faults) = &mut without["fault"] {
+            if let Json::Array(faults) = &mut without[key::FAULT.path] {
                 faults.remove(place);
             }
             if passes(point::settings(&without)) {

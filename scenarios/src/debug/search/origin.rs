@@ -9,6 +9,7 @@ use sim_core::settings::{self, Value};
 
 use super::Request;
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::debug::policy::Policy;
 use crate::debug::shrink::{Failure, in_toml, of_system};
 use crate::load::data::DRAWN;
@@ -20,7 +21,7 @@ const TABLE: &str = "found";
 const LONGEST_VALUE: usize = 40;
 
 /// These say where a program is and which version it has. A case is for the program as it will be.
-const OF_CODE: [&str; 2] = ["protocol.files", "protocol.folder"];
+const OF_CODE: [&str; 2] = [key::FILES.path, key::FOLDER.path];
 
 /// An older file may lack any of these.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -117,7 +118,7 @@ pub(super) fn settings_of(point: &Point) -> Map<String, Json> {
 
     let mut paths = of_system(point, true);
     paths.retain(|path| !OF_CODE.contains(&path.as_str()));
-    if document.get("patience").is_some_and(|patience| patience.origin != DERIVED) {
+    if document.get(key::PATIENCE.path).is_some_and(|patience| patience.origin != DERIVED) {
         paths.push("patience".to_owned());
     }
     for section in ["workload", "network", "disk", "clock", "cost"] {

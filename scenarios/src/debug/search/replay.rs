@@ -12,6 +12,7 @@ use super::cases::guarantees;
 use super::origin::Origin;
 use super::{Observer, Search};
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::debug::policy::Policy;
 use crate::debug::shrink::{Failure, aimed, expected_at, judged};
 use crate::load::expect::Claim;
@@ -260,10 +261,10 @@ impl Search<'_> {
 
         // A later crash needs time to show its harm, which shrinking has taken away.
         let mut document = saved.point.resolved();
-        document["linger"] = document["workload"]["timeout"].clone();
+        document[key::LINGER.path] = key::TIMEOUT.at(&document).clone();
 
         let mut calm = document.clone();
-        calm["fault"] = json!([]);
+        calm[key::FAULT.path] = json!([]);
         let marks: u64 = build(&calm).map_or(0, |point| {
             let outcome = guarded(point.simulation.as_ref(), saved.scenario.seeds.get(0));
             super::cases::disk_events(&outcome)

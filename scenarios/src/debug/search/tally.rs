@@ -6,6 +6,7 @@ use sim_core::outcome::{Judgement, Outcome};
 use sim_core::time::{Duration, Time};
 
 use super::cases::{Case, Swarm, guarantees};
+use crate::base::key;
 use crate::base::registry;
 use crate::debug::shrink::{Failure, cost};
 use crate::load::point::Point;
@@ -144,7 +145,7 @@ fn can_reach(point: &Point, mark: &str) -> bool {
     };
 
     needs["problem"].as_str().is_none_or(|problem| problem == point.entry.problem)
-        && needs["fault"].as_str().is_none_or(has_fault)
+        && needs[key::FAULT.path].as_str().is_none_or(has_fault)
         && needs["setting"].as_str().is_none_or(has_setting)
         && needs["values"].as_object().into_iter().flatten().all(has_value)
 }

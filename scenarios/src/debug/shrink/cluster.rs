@@ -9,6 +9,7 @@ use sim_core::time::Duration;
 use super::document::{Step, below, with};
 use super::schedule::{aimed, entries};
 use super::{Allow, Shrinker};
+use crate::base::key;
 use crate::team::names::services;
 
 /// The most requests that are counted out one by one.
@@ -63,11 +64,10 @@ fn among(document: &Json, nodes: u32, name: &impl Fn(NodeId) -> Option<NodeId>) 
             Some(value) => smaller[section] = renamed(value, name)?,
         }
     }
-    if let Some(team) = document["team"].as_array() {
-        let entry =
-            crate::load::point::entry(document["protocol"]["kind"].as_str().unwrap_or_default());
+    if let Some(team) = document[key::TEAM.path].as_array() {
+        let entry = crate::load::point::entry(key::KIND.at(document).as_str().unwrap_or_default());
         let services = entry.map_or([0, 0], |entry| services(entry).map(|it| it.len() as u32));
-        smaller["team"] = smaller_team(team, services, nodes, name)?.into();
+        smaller[key::TEAM.path] = smaller_team(team, services, nodes, name)?.into();
     }
     Some(with(&smaller, &below("protocol", "nodes"), json!(nodes)))
 }

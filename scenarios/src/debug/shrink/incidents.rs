@@ -4,11 +4,12 @@ use serde_json::{Value as Json, json};
 
 use super::ddmin::minimise;
 use super::{Allow, Shrinker};
+use crate::base::key;
 use crate::load::machines::{INCIDENT, incidents};
 
 fn with_incidents(document: &Json, incidents: &[Json]) -> Json {
     let mut changed = document.clone();
-    changed["protocol"][INCIDENT] = json!(incidents);
+    changed[key::PROTOCOL.path][INCIDENT] = json!(incidents);
     changed
 }
 

@@ -32,6 +32,7 @@ use sim_core::time::{Duration, Time};
 use self::trial::Allow;
 use super::policy::Policy;
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::load::point::{self, Point};
 
@@ -174,14 +175,14 @@ pub(crate) struct Rules<'a> {
 /// The paths of the settings by which a scenario describes its system. A failure without them may have another cause.
 pub(crate) fn of_system(point: &Point, with_nodes: bool) -> Vec<String> {
     let (written, resolved) = (point.document(), point.resolved());
-    let keys = resolved["protocol"].as_object().into_iter().flat_map(|it| it.keys());
+    let keys = resolved[key::PROTOCOL.path].as_object().into_iter().flat_map(|it| it.keys());
     let keys = keys.filter(|key| *key != crate::load::identity::RESOLVED_FROM);
     let mut paths: Vec<String> = keys.map(|key| format!("protocol.{key}")).collect();
     // Some protocols are safe only with one writer.
-    paths.push("workload.writers".to_owned());
+    paths.push(key::WRITERS.path.to_owned());
     paths.retain(|path| {
         let is_written = written.at(path).is_some_and(|it| it.origin != Origin(0));
-        if path == "protocol.nodes" {
+        if path == key::NODES.path {
             with_nodes && is_written
         } else {
             is_written || point.derived.system.is_some()

@@ -7,6 +7,7 @@ use serde_json::json;
 
 use super::document::{self, Step};
 use super::{Allow, Case, Shrinker, Shrunk};
+use crate::base::key;
 use crate::load::machines::JOB;
 
 impl Shrinker<'_> {
@@ -15,7 +16,7 @@ impl Shrinker<'_> {
     /// While targets are still roles and draws, one seed fails as well as another and a smaller
     /// cluster as a large one; so strikes are thinned out first, and get their names in the end.
     pub(super) fn all(&mut self) {
-        if self.best.document["protocol"][JOB].is_object() {
+        if self.best.document[key::PROTOCOL.path][JOB].is_object() {
             self.pass(Self::leave_out_incidents);
             return self.pass(Self::hit_less_often);
         }

@@ -1,5 +1,6 @@
 //! Shrinks the fault schedule: fixes each fault, removes faults, moves them closer together.
 
+use crate::base::key;
 use records::guard::shielded;
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Fault, FaultSpec, When};
@@ -13,7 +14,7 @@ use super::{Allow, Shrinker};
 
 /// The entries of a document's schedule.
 pub(super) fn entries(document: &Json) -> Vec<Json> {
-    document.get("fault").and_then(Json::as_array).cloned().unwrap_or_default()
+    document.get(key::FAULT.path).and_then(Json::as_array).cloned().unwrap_or_default()
 }
 
 /// The document with this schedule.
@@ -24,7 +25,7 @@ fn scheduled(document: &Json, faults: Vec<Json>) -> Json {
 /// The document with one of its faults moved to the `nth` mark that any node reaches.
 pub(crate) fn aimed(document: &Json, place: usize, nth: u64) -> Json {
     let mut moved = document.clone();
-    if let Some(keys) = moved["fault"][place].as_object_mut() {
+    if let Some(keys) = moved[key::FAULT.path][place].as_object_mut() {
         keys.retain(|key, _| !["at", "after", "until", "after_sends"].contains(&key.as_str()));
         keys.extend([("on".to_owned(), json!("marked")), ("nth".to_owned(), json!(nth))]);
     }

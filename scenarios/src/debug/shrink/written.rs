@@ -12,6 +12,7 @@ use super::limit::measured;
 use super::schedule::{entries, spec};
 use super::{Case, Failure, Shrunk};
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::debug::policy::Policy;
 use crate::load::defaults::DEFAULTS;
@@ -105,9 +106,10 @@ pub(super) fn lengthened(case: &Case, failure: &Failure) -> Option<Lengthened> {
     let short =
         read(&root).filter(|_| failure.verdict == Verdict::Unsafe && root["order"].is_null())?;
     let (setup, workload) = (short.simulation.setup(), short.simulation.workload());
-    root["horizon"] = json!(case.horizon + setup.patience.map_or(REST, |it| REST.max(it * 2)));
+    root[key::HORIZON.path] =
+        json!(case.horizon + setup.patience.map_or(REST, |it| REST.max(it * 2)));
     if workload.until.is_none() && workload.requests.is_none() && workload.operations.is_empty() {
-        root["workload"]["until"] = json!(case.horizon);
+        *key::UNTIL.slot(&mut root) = json!(case.horizon);
     }
     let point = read(&root)?;
     let (outcome, events) = counted(point.simulation.as_ref(), case.seed);
@@ -193,7 +195,7 @@ fn text_of(
 ) -> String {
     let (failure, after) = (&shrunk.failure, &shrunk.after);
     // A test is for the program as it will be.
-    if let Some(keys) = root["protocol"]
+    if let Some(keys) = root[key::PROTOCOL.path]
         .as_object_mut()
         .filter(|it| crate::load::program::has_folder(it["kind"].as_str()))
     {
@@ -202,7 +204,7 @@ fn text_of(
     known.into_iter().for_each(|known| root["known"] = json!(known));
     let name = clean(&point.scenario);
     root["name"] = json!(format!("{name}-shrunk"));
-    root["sweep"] = json!({ "seeds": seeds.to_string() });
+    root[key::SWEEP.path] = json!({ "seeds": seeds.to_string() });
     let missed = shrunk.limit.as_ref().zip(after.value);
     let names =
         [point.entry.properties, &point.entry.all_invariants(), &sim_core::audit::AUDITS].concat();
@@ -219,7 +221,7 @@ fn text_of(
     if seeds.len() > 1 {
         expectations.push(json!({ "verdict": "pass", "above": "0%" }));
     }
-    root["expect"] = expectations.into();
+    root[key::EXPECT.path] = expectations.into();
     let found = match missed {
         Some((limit, value)) => {
             format!("{} is {}; expected was {}.", limit.metric.name, measured(value), limit.text)
@@ -252,7 +254,7 @@ fn without_rules(mut root: Json) -> Json {
     }
     // Without these keys it is no stored run, so it has to say where the clients of that run stood.
     if let Some(rule) = placement::earlier(&point::settings(&root)) {
-        root["workload"]["client_placement"] = json!(rule);
+        *key::CLIENT_PLACEMENT.slot(&mut root) = json!(rule);
     }
     root
 }

@@ -9,6 +9,7 @@ use sim_core::rng::Ratio;
 use super::unjudged::cut_short;
 use super::watch::{FIRST_LEADER, LAST_ANSWER, Watch, Watched};
 use super::{Answer, Found, has_idle_faults};
+use crate::base::key;
 use crate::base::numbers::spoken;
 use crate::findings::loss::misled_millis;
 use crate::load::expect::{Claim, Stat};
@@ -114,7 +115,7 @@ fn unseen_loss(room: f64, point: &Point, watch: &Watch) -> Option<String> {
         .iter()
         .find(|spec| !matches!(spec.fault, Fault::Crash { .. } | Fault::Restart { .. }))?;
 
-    let reads = serde_json::from_value::<Ratio>(point.resolved()["workload"]["reads"].take());
+    let reads = serde_json::from_value::<Ratio>(key::READS.at(&point.resolved()).clone());
     let reads = reads.unwrap_or(Ratio::NEVER);
     if reads.is_always() {
         return Some("nothing is written: lower `reads`".to_owned());

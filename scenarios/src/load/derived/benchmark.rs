@@ -13,6 +13,7 @@ use super::timing::Timing;
 use super::{Assumed, DEFAULT, Derivation, times};
 use crate::base::assumed::SHARED;
 use crate::base::document::{items, take_at, text_of};
+use crate::base::key;
 use crate::load::curve::{self, CURVE, REASON, Search};
 use crate::load::defaults::schemas;
 use crate::load::pace;
@@ -28,8 +29,6 @@ const KEYS: [&str; 8] = [
     "client_uplink",
     "client_downlink",
 ];
-
-const PLACEMENT: &str = "workload.client_placement";
 
 /// From this round trip on, nodes count as being in different regions.
 const FAR: Duration = Duration::from_millis(10);
@@ -149,8 +148,9 @@ impl Derivation<'_> {
     fn one_client_for_each_node(&mut self, nodes: u32) {
         let network: NetworkSpec = self.read("network").unwrap_or_default();
         let regions: Vec<&Vec<NodeId>> = network.regions.values().collect();
-        let is_chosen =
-            ["workload.clients", "workload.operations", PLACEMENT].iter().any(|it| self.has(it));
+        let is_chosen = ["workload.clients", "workload.operations", key::CLIENT_PLACEMENT.path]
+            .iter()
+            .any(|it| self.has(it));
         // A region without nodes is there for its clients.
         let has_remote_clients = regions.iter().any(|it| it.is_empty());
         if is_chosen || has_remote_clients {
@@ -164,7 +164,12 @@ impl Derivation<'_> {
         if !dead.is_empty() && !live.is_empty() {
             let reason = "as in papers";
             self.assume("workload.clients", json!(live.len()), "", reason);
-            return self.assume(PLACEMENT, json!(live), "clients only at live nodes", reason);
+            return self.assume(
+                key::CLIENT_PLACEMENT.path,
+                json!(live),
+                "clients only at live nodes",
+                reason,
+            );
         }
         if regions.iter().all(|it| it.len() == regions[0].len()) {
             return;
@@ -177,7 +182,7 @@ impl Derivation<'_> {
         let turn = |node: &NodeId| node.index() % regions.len();
         if regions.iter().any(|region| region.iter().any(|node| turn(node) != turn(&region[0]))) {
             let all: Vec<String> = (0..nodes).map(|node| NodeId(node).to_string()).collect();
-            self.assume(PLACEMENT, json!(all), "clients beside the nodes", reason);
+            self.assume(key::CLIENT_PLACEMENT.path, json!(all), "clients beside the nodes", reason);
         }
     }
 

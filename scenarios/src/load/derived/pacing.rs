@@ -9,11 +9,9 @@ use sim_core::time::Duration;
 
 use super::{Assumed, DEFAULT, Derivation, Timing};
 use crate::base::assumed::SHARED;
+use crate::base::key;
 use crate::load::defaults::schemas;
 use crate::systems::runs::resolve;
-
-const VIEWS: &str = "protocol.leader_views";
-const GROWTH: &str = "protocol.timeout_factor";
 
 fn of_views(views: u32) -> String {
     match views {
@@ -44,7 +42,8 @@ impl Derivation<'_> {
         // Tendermint has a growth of its own unless it is given the common one, and no turns of several views.
         let own = self.trial(nodes)?.pacing();
         let has_turns = schemas(self.entry).contains_key("leader_views");
-        let wanted = own.filter(|_| !self.has(VIEWS)).map_or(1, |own| own.leader_views);
+        let wanted =
+            own.filter(|_| !self.has(key::LEADER_VIEWS.path)).map_or(1, |own| own.leader_views);
 
         // Without faults no timeout ends.
         let has_faults = self.has("fault") || self.has("network.loss");
@@ -52,7 +51,7 @@ impl Derivation<'_> {
             let mut words = of_views(views);
             words.extend((views > 1).then_some(", since one side needs that"));
             if has_turns {
-                self.assume(VIEWS, json!(views), &words, SHARED);
+                self.assume(key::LEADER_VIEWS.path, json!(views), &words, SHARED);
             }
 
             let steps = self.read("protocol.growth_steps").unwrap_or(Pacing::USUAL.growth_steps);
@@ -61,13 +60,21 @@ impl Derivation<'_> {
             let words =
                 if has_faults { of_growth(shared) + " on all sides" } else { String::new() };
             if !self.has("protocol.timeout_growth") {
-                self.assume(GROWTH, json!(f64::from(shared.growth) / 1e3), &words, SHARED);
+                self.assume(
+                    key::TIMEOUT_FACTOR.path,
+                    json!(f64::from(shared.growth) / 1e3),
+                    &words,
+                    SHARED,
+                );
             }
         }
 
         if let Some(own) = own.filter(|_| has_faults) {
-            for (path, words) in [(VIEWS, of_views(own.leader_views)), (GROWTH, of_growth(own))] {
-                if !self.has(path) && (has_turns || path != VIEWS) {
+            for (path, words) in [
+                (key::LEADER_VIEWS.path, of_views(own.leader_views)),
+                (key::TIMEOUT_FACTOR.path, of_growth(own)),
+            ] {
+                if !self.has(path) && (has_turns || path != key::LEADER_VIEWS.path) {
                     self.assumed.push(Assumed { path: path.to_owned(), words, reason: DEFAULT });
                 }
             }

@@ -8,6 +8,7 @@ use sim_core::simulation::Entry;
 use super::{Draft, Step, point};
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items, take_at, text_of};
+use crate::base::key;
 use crate::base::registry::services;
 use crate::base::values::{section, settings_at};
 use crate::formats::answers::equality::normalized;
@@ -16,9 +17,6 @@ use crate::load::mechanism::{KEY, Mechanism};
 use crate::team::liars::{AGAINST, HALF};
 use crate::team::roles::attacker;
 use crate::team::{BY_AGENT, NODES, TEAM, is_open, options_for};
-
-const OPINIONS: &str = "workload.opinions";
-const OPTIONS: &str = "workload.options";
 
 /// The size of the default team.
 const AGENTS: u32 = 5;
@@ -100,7 +98,7 @@ fn of_members<'a>(root: &'a Settings, key: &'a str) -> impl Iterator<Item = &'a 
 
 /// The opinions that the user wrote.
 fn written_opinions(root: &Settings) -> Vec<String> {
-    match root.at(OPINIONS).filter(|_| !is_open(root, OPINIONS)) {
+    match root.at(key::OPINIONS.path).filter(|_| !is_open(root, key::OPINIONS.path)) {
         Some(listed) => listed.read().unwrap_or_default(),
         None => of_members(root, "opinion").filter_map(text_of).map(str::to_owned).collect(),
     }
@@ -116,7 +114,7 @@ fn choose_views(draft: &mut Draft<point::Context>, mechanism: &Mechanism) -> boo
     let has_opinions = !written_opinions(root).is_empty();
 
     // A team file may have both. Where the question is who is right, its competence answers it.
-    if has_competence && mechanism.competence.is_some() && root.at(OPINIONS).is_none() {
+    if has_competence && mechanism.competence.is_some() && root.at(key::OPINIONS.path).is_none() {
         draft.set_default("workload.truth", &json!({}));
         return false;
     }
@@ -127,14 +125,15 @@ fn choose_views(draft: &mut Draft<point::Context>, mechanism: &Mechanism) -> boo
     if let Some(competence) = mechanism.competence {
         let words = format!("each agent is right in {}", competence.to_string().replace('%', " %"));
         draft.assume("workload.truth.competence", &json!([competence]), &words);
-    } else if let Some(opinion) = mechanism.opinion.as_ref().filter(|_| root.at(OPTIONS).is_none())
+    } else if let Some(opinion) =
+        mechanism.opinion.as_ref().filter(|_| root.at(key::OPTIONS.path).is_none())
     {
-        draft.assume(OPINIONS, &json!([opinion]), &format!("all agents say {opinion}"));
+        draft.assume(key::OPINIONS.path, &json!([opinion]), &format!("all agents say {opinion}"));
     } else if let Some(first) =
-        root.at(OPTIONS).and_then(|it| text_of(items(it).first()?)).map(str::to_owned)
+        root.at(key::OPTIONS.path).and_then(|it| text_of(items(it).first()?)).map(str::to_owned)
         && mechanism.opinion.is_some()
     {
-        draft.assume(OPINIONS, &json!([first]), &format!("all agents say {first}"));
+        draft.assume(key::OPINIONS.path, &json!([first]), &format!("all agents say {first}"));
     }
     false
 }
@@ -156,13 +155,17 @@ fn choose_options(draft: &mut Draft<point::Context>, mechanism: &Mechanism) {
     if options != usual && draft.root.at("workload.answers").is_none() {
         // Options that no opinion names change how often a guess is right.
         if written_opinions(&draft.root).is_empty() {
-            draft.assume(OPTIONS, &json!(options), &format!("options={}", options.join(",")));
+            draft.assume(
+                key::OPTIONS.path,
+                &json!(options),
+                &format!("options={}", options.join(",")),
+            );
         }
-        draft.set_default(OPTIONS, &json!(options));
+        draft.set_default(key::OPTIONS.path, &json!(options));
     }
 
     let options: Vec<String> =
-        draft.root.at(OPTIONS).and_then(|it| it.read().ok()).unwrap_or_default();
+        draft.root.at(key::OPTIONS.path).and_then(|it| it.read().ok()).unwrap_or_default();
     let is_option = |name: &&String| options.contains(name);
     if let Some(default) = mechanism.default.as_ref().filter(is_option) {
         draft.assume(

@@ -9,6 +9,7 @@ use super::file::{Context, extended};
 use super::{Draft, Step, point};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{merge, take, take_at, text_of};
+use crate::base::key;
 use crate::base::values::plain;
 use crate::load::defaults::Change;
 use crate::load::identity::RESOLVED_FROM_PATH;
@@ -74,12 +75,11 @@ fn remove_equal(table: &mut Settings, other: &Settings) {
 /// The preset of Sentinel in 0.1.7 had a fixed time in place of the election. The Sentinels now hold that election, so
 /// a run or a saved case that lists the time would pay for it twice.
 pub(super) fn drop_time_of_election(draft: &mut Draft<point::Context>) -> Step {
-    const PROMOTION: &str = "protocol.promotion";
     const ELECTION: Duration = Duration::from_millis(1_230);
 
     let root = &draft.root;
     let has_election = root.at("protocol.managed_by").and_then(text_of) == Some("monitors")
-        && root.at(PROMOTION).and_then(|it| it.read().ok()) == Some(ELECTION);
+        && root.at(key::PROMOTION.path).and_then(|it| it.read().ok()) == Some(ELECTION);
     // A saved case need not name its preset, but it has fixed defaults.
     let lists_preset =
         root.at(RESOLVED_FROM_PATH).is_some() || !draft.context.defaults.has(Change::Derives);
@@ -88,7 +88,7 @@ pub(super) fn drop_time_of_election(draft: &mut Draft<point::Context>) -> Step {
         ["protocol.like", "protocol.full_copy_delay"].iter().any(|path| root.at(path).is_some());
 
     if has_election && lists_preset && !is_of_later_preset {
-        take_at(&mut draft.root, PROMOTION);
+        take_at(&mut draft.root, key::PROMOTION.path);
         draft.context.derived.notes.push(format!(
             "note: `promotion = \"{ELECTION}\"` is left out: in 0.1.7 it stood for the election of the Sentinels, which is now \
              simulated"

@@ -11,6 +11,7 @@ use super::point::{Context, has_faults};
 use super::{Draft, Step, compared};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{items, splice, take_at, text_of};
+use crate::base::key;
 use crate::base::names;
 use crate::base::numbers::spoken;
 use crate::base::registry::has_controller;
@@ -24,14 +25,6 @@ use crate::systems::deployment::{Deployment, MOST_MACHINES, Machine, nodes};
 use crate::systems::rules::Sources;
 use crate::systems::server_file::{Seats, ServerFile};
 
-const WITNESS: &str = "network.witness";
-const NODES: &str = "protocol.nodes";
-const REGIONS: &str = "network.regions";
-const VOTERS: &str = "protocol.voters";
-const WITHOUT_DATA: &str = "protocol.without_data";
-
-const CLIENTS_AT: &str = "workload.clients_at";
-
 const APART: &str = "apart";
 const BESIDE_NODES: &str = "beside-nodes";
 
@@ -40,11 +33,11 @@ fn invalid(key: &str, origin: Origin, label: String) -> Vec<Diagnostic> {
 }
 
 fn size(root: &Settings) -> Option<u32> {
-    root.at(NODES)?.read().ok().filter(|nodes| *nodes <= MAX_NODES)
+    root.at(key::NODES.path)?.read().ok().filter(|nodes| *nodes <= MAX_NODES)
 }
 
 fn without_data(root: &Settings) -> Vec<NodeId> {
-    root.at(WITHOUT_DATA).and_then(|it| it.read().ok()).unwrap_or_default()
+    root.at(key::WITHOUT_DATA.path).and_then(|it| it.read().ok()).unwrap_or_default()
 }
 
 fn has_key(draft: &Draft<Context>, key: &str) -> bool {
@@ -62,12 +55,16 @@ fn set(root: &mut Settings, path: &str, value: impl serde::Serialize, origin: Or
 /// Sets the number of nodes that a layout or a server's file implies. Teams and presets need it before [`deploy`].
 pub(super) fn count_machines(draft: &mut Draft<Context>) -> Step {
     let file = draft.context.derived.server_file.clone();
-    let lacks_voters = has_key(draft, "voters") && draft.root.at(VOTERS).is_none();
+    let lacks_voters =
+        has_key(draft, "voters") && draft.root.at(key::PROTOCOL_VOTERS.path).is_none();
     let mut deployment = Deployment::default();
 
     if let Some(layout) = draft.root.at(LAYOUT) {
         let refuse = |label: String| invalid("layout", layout.origin, label);
-        if [REGIONS, ZONES, WITNESS].iter().any(|path| draft.root.at(path).is_some()) {
+        if [key::REGIONS.path, ZONES, key::WITNESS.path]
+            .iter()
+            .any(|path| draft.root.at(path).is_some())
+        {
             return Err(refuse(
                 "it replaces regions, zones and witness: leave these out".to_owned(),
             )
@@ -95,20 +92,21 @@ pub(super) fn count_machines(draft: &mut Draft<Context>) -> Step {
         if lacks_voters {
             deployment.seat_voters(&file);
         }
-        set(&mut draft.root, NODES, deployment.size(), Origin(0));
+        set(&mut draft.root, key::NODES.path, deployment.size(), Origin(0));
         draft.context.derived.deployment = deployment;
-    } else if let (Some(copies), None) = (file.copies, draft.root.at(NODES)) {
+    } else if let (Some(copies), None) = (file.copies, draft.root.at(key::NODES.path)) {
         // Machines of their own matter only where a site can fail, and a table of regions has no place for them.
-        let is_table = draft.root.at(REGIONS).is_some_and(|it| matches!(it.value, Value::Table(_)));
+        let is_table =
+            draft.root.at(key::REGIONS.path).is_some_and(|it| matches!(it.value, Value::Table(_)));
         let matter = file.seats == Seats::WithData || !form::regions(&draft.root).is_empty();
         deployment.add("", "", (0..copies.min(MOST_MACHINES)).map(NodeId).map(Machine::member));
         if lacks_voters && matter && !is_table {
             deployment.seat_voters(&file);
         }
-        draft.set_default(NODES, &json!(deployment.size().max(copies)));
+        draft.set_default(key::NODES.path, &json!(deployment.size().max(copies)));
         if deployment.size() > copies {
             draft.set_default(
-                WITHOUT_DATA,
+                key::WITHOUT_DATA.path,
                 &json!(nodes(deployment.machines().filter(|it| !it.has_data))),
             );
         }
@@ -121,7 +119,7 @@ pub(super) fn deploy(draft: &mut Draft<Context>) -> Step {
     write_sites(draft)?;
     let Some(entry) = draft.context.entry else { return Ok(()) };
 
-    let witness = take_at(&mut draft.root, WITNESS).map(|field| field.settings);
+    let witness = take_at(&mut draft.root, key::WITNESS.path).map(|field| field.settings);
     if witness.is_some() {
         draft.context.derived.assumed.extend(derived::fill_in_nodes(&mut draft.root, entry));
     }
@@ -141,7 +139,7 @@ pub(super) fn deploy(draft: &mut Draft<Context>) -> Step {
         deployment.machines_mut().for_each(|it| it.has_data &= !spare.contains(&it.node));
         set(
             &mut draft.root,
-            WITHOUT_DATA,
+            key::WITHOUT_DATA.path,
             nodes(deployment.machines().filter(|it| !it.has_data)),
             Origin(0),
         );
@@ -153,10 +151,13 @@ pub(super) fn deploy(draft: &mut Draft<Context>) -> Step {
 /// Gives the voters their machines, and lets the system adjust its settings to them.
 pub(super) fn finish_deployment(draft: &mut Draft<Context>) -> Step {
     if has_open_voters(draft) && has_faults(&draft.root) {
-        draft.remark(VOTERS, "the controller stands apart, with most replicas".to_owned());
+        draft.remark(
+            key::PROTOCOL_VOTERS.path,
+            "the controller stands apart, with most replicas".to_owned(),
+        );
     }
     if has_key(draft, "voters") {
-        let voters = draft.root.at(VOTERS);
+        let voters = draft.root.at(key::PROTOCOL_VOTERS.path);
         let listed: Vec<NodeId> = voters.and_then(|it| it.read().ok()).unwrap_or_default();
         for machine in draft.context.derived.deployment.machines_mut() {
             machine.votes =
@@ -182,11 +183,11 @@ fn write_sites(draft: &mut Draft<Context>) -> Step {
             .sites()
             .into_iter()
             .map(|site| (site.to_owned(), json!(nodes(deployment.at(site)))));
-        set(&mut draft.root, REGIONS, Map::from_iter(sites), layout.settings.origin);
+        set(&mut draft.root, key::REGIONS.path, Map::from_iter(sites), layout.settings.origin);
     }
     if let Some(zones) = take_at(&mut draft.root, ZONES).map(|field| field.settings) {
         let refuse = |label: &str| Err(invalid("zones", zones.origin, label.to_owned()).into());
-        if draft.root.at(REGIONS).is_some() {
+        if draft.root.at(key::REGIONS.path).is_some() {
             return refuse(
                 "with several regions, list each zone: regions=us-east-1a,us-east-1b,us-west-2a",
             );
@@ -194,7 +195,7 @@ fn write_sites(draft: &mut Draft<Context>) -> Step {
         let Some(names) = regions::zones(&zones) else {
             return refuse("write a number from 1 to 26, or the names of the zones");
         };
-        set(&mut draft.root, REGIONS, &names, zones.origin);
+        set(&mut draft.root, key::REGIONS.path, &names, zones.origin);
         if names.len() > 1 {
             draft.assume(
                 "network.round_trip",
@@ -213,7 +214,7 @@ fn write_sites(draft: &mut Draft<Context>) -> Step {
         if let Some(label) = count.or_else(|| names::flaw(&name)) {
             return Err(invalid(
                 "regions",
-                draft.root.at(REGIONS).map_or(Origin(0), |it| it.origin),
+                draft.root.at(key::REGIONS.path).map_or(Origin(0), |it| it.origin),
                 label,
             )
             .into());
@@ -229,13 +230,13 @@ fn write_sites(draft: &mut Draft<Context>) -> Step {
 fn of_sites(root: &Settings, are_zones: bool) -> Deployment {
     let listed =
         |it: Option<&Settings>| it.and_then(|it| it.read::<Vec<NodeId>>().ok()).unwrap_or_default();
-    let (size, without_data) = (size(root).unwrap_or(0), listed(root.at(WITHOUT_DATA)));
+    let (size, without_data) = (size(root).unwrap_or(0), listed(root.at(key::WITHOUT_DATA.path)));
     let machine =
         |node| Machine { has_data: !without_data.contains(&node), ..Machine::member(node) };
 
     let mut sites = Vec::new();
     for site in form::regions(root) {
-        sites.push((listed(root.at(REGIONS).and_then(|all| all.get(&site))), site));
+        sites.push((listed(root.at(key::REGIONS.path).and_then(|all| all.get(&site))), site));
     }
     if sites.is_empty() {
         sites.push(((0..size).map(NodeId).collect(), String::new()));
@@ -323,7 +324,7 @@ fn seat_witnesses(
     if has_controller {
         set(
             &mut draft.root,
-            WITHOUT_DATA,
+            key::WITHOUT_DATA.path,
             nodes(deployment.machines().filter(|it| !it.has_data)),
             origin,
         );
@@ -340,20 +341,21 @@ fn is_controller_placed(root: &Settings) -> bool {
         |nodes: &Settings| items(nodes).iter().any(|node| text_of(node) == Some(&controller));
     let faults = root.get("fault").map(items).unwrap_or_default();
     let mut sides = faults.iter().filter_map(|fault| fault.get("groups")).flat_map(items);
-    let is_in_region =
-        |name: &String| root.at(REGIONS).and_then(|all| all.get(name)).is_some_and(has_it);
+    let is_in_region = |name: &String| {
+        root.at(key::REGIONS.path).and_then(|all| all.get(name)).is_some_and(has_it)
+    };
     form::regions(root).iter().any(is_in_region)
         || sides.any(|side| has_it(side) && items(side).len() > 1)
 }
 
 /// Places the voters of a controller as the user wrote, or else as a server's file says.
 fn read_voters(draft: &mut Draft<Context>, deployment: &Deployment) -> Step {
-    if let Some(written) = draft.root.at(VOTERS).cloned() {
+    if let Some(written) = draft.root.at(key::PROTOCOL_VOTERS.path).cloned() {
         let value = match one_or_more(&written) {
             [rule] if matches!(text_of(rule), Some(APART | BESIDE_NODES)) => plain(rule),
             _ => json!(nodes_at(deployment, "voters", &written)?),
         };
-        set(&mut draft.root, VOTERS, value, written.origin);
+        set(&mut draft.root, key::PROTOCOL_VOTERS.path, value, written.origin);
         return Ok(());
     }
     if is_controller_placed(&draft.root) {
@@ -368,17 +370,20 @@ fn read_voters(draft: &mut Draft<Context>, deployment: &Deployment) -> Step {
 
     if file.voters.is_some() && stated.size() == deployment.size() {
         let voters = nodes(stated.machines().filter(|it| it.votes));
-        let place = if file.seats == Seats::WithData || draft.root.at(WITHOUT_DATA).is_none() {
-            ""
-        } else {
-            " on machines of their own,"
-        };
+        let place =
+            if file.seats == Seats::WithData || draft.root.at(key::WITHOUT_DATA.path).is_none() {
+                ""
+            } else {
+                " on machines of their own,"
+            };
         let words =
             format!("the file's voters ({}),{place} spread as widely as possible", voters.len());
-        draft.assume(VOTERS, &json!(voters), &words);
+        draft.assume(key::PROTOCOL_VOTERS.path, &json!(voters), &words);
     } else if is_lock_elsewhere(draft) {
-        draft
-            .remark(VOTERS, "the lock is kept elsewhere, and outlives a node or a zone".to_owned());
+        draft.remark(
+            key::PROTOCOL_VOTERS.path,
+            "the lock is kept elsewhere, and outlives a node or a zone".to_owned(),
+        );
     }
     Ok(())
 }
@@ -386,19 +391,19 @@ fn read_voters(draft: &mut Draft<Context>, deployment: &Deployment) -> Step {
 /// Monitors run beside their nodes, and where sites can fail, every voter must stand in one.
 fn do_voters_share_machines(root: &Settings) -> bool {
     root.at("protocol.managed_by").and_then(text_of) == Some("monitors")
-        || root.at(WITHOUT_DATA).is_some()
+        || root.at(key::WITHOUT_DATA.path).is_some()
         || !form::regions(root).is_empty()
 }
 
 fn is_lock_elsewhere(draft: &Draft<Context>) -> bool {
     draft.context.derived.server_file.seats == Seats::Outside
-        && draft.root.at(WITHOUT_DATA).is_none()
+        && draft.root.at(key::WITHOUT_DATA.path).is_none()
 }
 
 /// Whether a point has a controller, and neither the user nor a server's file has said where its voters stand.
 fn has_open_voters(draft: &Draft<Context>) -> bool {
     has_key(draft, "voters")
-        && draft.root.at(VOTERS).is_none()
+        && draft.root.at(key::PROTOCOL_VOTERS.path).is_none()
         && !is_controller_placed(&draft.root)
         && !is_lock_elsewhere(draft)
 }
@@ -406,7 +411,11 @@ fn has_open_voters(draft: &Draft<Context>) -> bool {
 /// Lets the voters fail with the nodes. A controller that stands apart would survive everything.
 pub(super) fn assume_voters(draft: &mut Draft<Context>) -> Step {
     if has_open_voters(draft) && do_voters_share_machines(&draft.root) {
-        draft.assume(VOTERS, &json!(BESIDE_NODES), "a voter of the controller beside each node");
+        draft.assume(
+            key::PROTOCOL_VOTERS.path,
+            &json!(BESIDE_NODES),
+            "a voter of the controller beside each node",
+        );
     }
     Ok(())
 }
@@ -431,9 +440,9 @@ pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
 
     // A member passes requests on to its leader, so a client on its machine has no reason to ask another.
     let forwards = draft.context.derived.system.is_some_and(|system| system.forwards);
-    let is_local = root.at(CLIENTS_AT).and_then(text_of) == Some("node");
+    let is_local = root.at(key::CLIENTS_AT.path).and_then(text_of) == Some("node");
     if derives && forwards && is_local && are_cuts && root.at("workload.retry").is_none() {
-        take_at(&mut draft.root, CLIENTS_AT);
+        take_at(&mut draft.root, key::CLIENTS_AT.path);
         draft.set_default(PLACEMENT, &json!(BESIDE_NODES));
         draft.assume("workload.retry", &json!("same"), "each client stays with its member");
         return Ok(());

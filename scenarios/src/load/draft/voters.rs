@@ -8,9 +8,9 @@ use sim_core::settings::{Settings, Value};
 use super::{Draft, Step, point};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{at_mut, entry_mut, items, items_mut, splice, take, text_of};
+use crate::base::key;
 use crate::base::values::{read, settings_at};
 
-const WEIGHTS: &str = "protocol.voters.weights";
 /// The most decimals of a weight.
 const DECIMALS: u32 = 4;
 
@@ -77,7 +77,7 @@ fn number_approval(draft: &mut Draft<point::Context>) {
 }
 
 fn scale_weights(draft: &mut Draft<point::Context>) {
-    let Some(written) = draft.root.at(WEIGHTS).cloned() else { return };
+    let Some(written) = draft.root.at(key::VOTERS_WEIGHTS.path).cloned() else { return };
     let has_fraction = items(&written).iter().any(|it| matches!(it.value, Value::Float(_)));
     let Some(mut weights) = written.read::<Vec<f64>>().ok().filter(|_| has_fraction) else {
         return;
@@ -96,7 +96,7 @@ fn scale_weights(draft: &mut Draft<point::Context>) {
     let whole: Vec<i64> = weights.iter().map(|weight| (weight * scale).round() as i64).collect();
     let _ = splice(
         &mut draft.root,
-        WEIGHTS,
+        key::VOTERS_WEIGHTS.path,
         written.origin,
         settings_at(&json!(whole), written.origin),
     );
@@ -119,13 +119,16 @@ fn admit(draft: &mut Draft<point::Context>, written: &Settings) {
     let names = roster.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     let (path, value) = match draft.root.at("protocol.quorum").map(|it| &it.value) {
         _ if draft.root.at("protocol.rule").is_some() => {
-            let mut weights: Vec<u32> =
-                draft.root.at(WEIGHTS).and_then(|it| it.read().ok()).unwrap_or_default();
+            let mut weights: Vec<u32> = draft
+                .root
+                .at(key::VOTERS_WEIGHTS.path)
+                .and_then(|it| it.read().ok())
+                .unwrap_or_default();
             weights.resize(weights.len().max(nodes as usize), 1);
             for (node, weight) in (0..).map(NodeId).zip(&mut weights) {
                 *weight *= u32::from(roster.contains(&node));
             }
-            (WEIGHTS, json!(weights))
+            (key::VOTERS_WEIGHTS.path, json!(weights))
         }
         None => ("protocol.quorum", json!(format!("majority({names})"))),
         Some(Value::Text(text)) if text == "majority" => {

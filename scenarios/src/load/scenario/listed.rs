@@ -12,6 +12,7 @@ use sim_core::settings::{Origin, Settings, Value};
 
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{items, take_at, text_of};
+use crate::base::key;
 use crate::base::pool::all;
 use crate::base::setting_names::first_step;
 use crate::base::sources::Sources;
@@ -25,10 +26,10 @@ use crate::systems::is_scenario_key;
 use super::points::push_new;
 
 /// The path of the list.
-pub(crate) const LIST: &str = "sweep.point";
+pub(crate) const LIST: &str = key::POINT.path;
 
 /// Tells protocols apart in `where`. It is a column of its own only if an axis has it.
-pub(crate) const KIND: &str = "protocol.kind";
+pub(crate) const KIND: &str = key::KIND.path;
 
 /// The keys of `where` that are mere labels, and no settings. A command line can choose points by them.
 pub(super) fn labels(root: &Settings) -> BTreeSet<&str> {

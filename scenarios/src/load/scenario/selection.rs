@@ -11,12 +11,13 @@ use crate::base::diagnostic::{Diagnostic, clean, did_you_mean, nearest, quoted};
 use crate::base::document::{items, text_of};
 use crate::base::edit::Edit;
 use crate::base::error::Error;
+use crate::base::key;
 use crate::load::expect::Claim;
 use crate::load::identity::{identity, is_called};
 use crate::load::point::Point;
 use crate::load::scenario::listed::KIND;
 
-pub(crate) const ONLY: &str = "sweep.only";
+pub(crate) const ONLY: &str = key::ONLY.path;
 
 /// The most identities that an error lists.
 const LISTED: usize = 20;

@@ -7,6 +7,7 @@ use sim_core::time::Duration;
 
 use super::sides::{self, Concluded, grouped};
 use super::{difference, unequal};
+use crate::base::key;
 use crate::base::numbers::{and, capitalised};
 use crate::findings::columns::{Cell, NO_OUTAGE};
 use crate::findings::compared::{Compared, FIXED, rate};
@@ -132,7 +133,7 @@ fn too_few(compared: &Compared<'_>, unproven: &Unproven) -> String {
 
 /// The sides whose leader a fault hits, if its target is a fixed node and so does not say that.
 fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
-    let faults = compared.sides[0].about.as_ref()?.settings["fault"].as_array()?;
+    let faults = compared.sides[0].about.as_ref()?.settings[key::FAULT.path].as_array()?;
     let is_node =
         |target: &&str| target.strip_prefix('n').is_some_and(|it| it.parse::<u32>().is_ok());
     let [fault] = &faults[..] else { return None };
@@ -156,8 +157,8 @@ fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
 /// The milliseconds in which a client of a side has asked every node.
 fn longest_retry(side: &Side) -> Option<f64> {
     let settings = &side.about.as_ref()?.settings;
-    let timeout: Duration = settings["workload"]["timeout"].as_str()?.parse().ok()?;
-    Some(timeout.as_millis_f64() * settings["protocol"]["nodes"].as_f64()?)
+    let timeout: Duration = key::TIMEOUT.at(settings).as_str()?.parse().ok()?;
+    Some(timeout.as_millis_f64() * key::NODES.at(settings).as_f64()?)
 }
 
 /// The failovers, where the outages do not tell the sides apart because they end with the clients' next retry.

@@ -1,6 +1,7 @@
 //! What sets the sides of a comparison apart beside their figures: guarantees and settings.
 
 use super::sides::{Concluded, grouped, violations};
+use crate::base::key;
 use crate::base::numbers::and;
 use crate::base::registry::caveat;
 use crate::base::terminal::plural;
@@ -88,11 +89,11 @@ fn known(sides: &[Side]) -> Vec<(&str, &About)> {
 
 /// What no setting can make equal.
 fn remark(about: &About) -> Option<String> {
-    about.settings["protocol"]["kind"].as_str().and_then(entry).and_then(caveat)
+    key::KIND.at(&about.settings).as_str().and_then(entry).and_then(caveat)
 }
 
 pub(crate) fn runs_programs(side: &Side) -> bool {
-    let kind = side.about.as_ref().and_then(|about| about.settings["protocol"]["kind"].as_str());
+    let kind = side.about.as_ref().and_then(|about| key::KIND.at(&about.settings).as_str());
     kind == Some(crate::load::machines::MACHINES)
 }
 

@@ -10,6 +10,7 @@ use sim_core::outcome::{Metrics, Verdict};
 use sim_core::time::DurationRange;
 
 use crate::base::diagnostic::{clean, clipped};
+use crate::base::key;
 use crate::base::numbers::{amount, and, capitalised, in_runs, observed, spoken_range};
 use crate::base::registry::services;
 use crate::base::terminal::plural;
@@ -36,8 +37,6 @@ const MOST: usize = 8;
 const MOST_POINTS: usize = 500;
 /// The most options that a sentence names.
 const OPTIONS: usize = 4;
-
-const ALWAYS: &str = "workload.always";
 
 /// All sentences.
 pub(crate) fn of(findings: &Findings<'_>) -> Vec<String> {
@@ -122,7 +121,7 @@ fn templates(findings: &Findings<'_>) -> Vec<Template> {
     let first = &points[0];
     let all_agree =
         OPINIONS.iter().all(|key| first.document().at(&format!("workload.{key}")).is_none())
-            && first.derived.assumed.iter().any(|it| it.path == "workload.opinions");
+            && first.derived.assumed.iter().any(|it| it.path == key::OPINIONS.path);
     let is_vote = first.is_vote() && first.answers.is_none() && !all_agree;
     let usual = (is_vote
         && first.sentences.is_empty()
@@ -250,7 +249,7 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
             Some(counts.sum::<Option<u32>>()?.to_string())
         }
         Part::Setting(path)
-            if path == "workload.opinions" && point.document().at(ALWAYS).is_some() =>
+            if path == key::OPINIONS.path && point.document().at(key::ALWAYS.path).is_some() =>
         {
             Some(opinions::stated(point)?.join(", "))
         }
@@ -259,7 +258,7 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
             .or_else(|| at(&point.resolved(), path).cloned())
             .map(|value| match value.as_array() {
                 // Each run draws the opinions of agents that have none written.
-                Some(items) if items.is_empty() && path == "workload.opinions" => {
+                Some(items) if items.is_empty() && path == key::OPINIONS.path => {
                     "what they believe".to_owned()
                 }
                 Some(items) if items.is_empty() => "none".to_owned(),
@@ -462,7 +461,7 @@ fn outcome(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
     // After a fault or a failed call, the veto may never have been cast.
     let calls_fail = ["call_errors", "call_hangs", "call_backoff"]
         .iter()
-        .any(|key| !resolved["workload"][key].is_null());
+        .any(|key| !resolved[key::WORKLOAD.path][key].is_null());
     let is_fault_free = point.simulation.setup().faults.is_empty() && !calls_fail;
     let awaited = opinions::awaited_veto(point)
         .filter(|_| open > 0.0 && !point.simulation.setup().faults.is_empty());
@@ -544,9 +543,11 @@ fn compromise(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
     let mut agreed: Vec<(String, u64)> = Vec::new();
     for at in points {
         let resolved = findings.plan.points[*at].resolved();
-        let load = &resolved["workload"];
         for place in sample(findings, *at, AGREED_OUTCOME).iter().map(|it| it.value as u64) {
-            let worths = match (load["pie"].as_u64(), load["outcomes"][place as usize].as_array()) {
+            let worths = match (
+                key::PIE.at(&resolved).as_u64(),
+                key::OUTCOMES.at(&resolved)[place as usize].as_array(),
+            ) {
                 (Some(pieces), _) => format!("{}, {place}", pieces - place),
                 (_, Some(worths)) => worths.iter().map(text).collect::<Vec<_>>().join(", "),
                 _ => {

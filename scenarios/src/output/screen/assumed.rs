@@ -4,6 +4,7 @@ use serde_json::json;
 use sim_core::time::DurationRange;
 
 use super::WIDTH;
+use crate::base::key;
 use crate::base::terminal::{SHOWN, plural, wrapped};
 use crate::findings::defaults::spoken;
 use crate::load::derived::Assumed;
@@ -16,15 +17,15 @@ const INDENT: &str = "         ";
 const VALUES: usize = 2;
 
 /// Assumptions that seldom decide an answer. If one does, a sentence names it.
-const MINOR: [&str; 3] = ["protocol.nodes", "network.fifo", "cost.receive"];
+const MINOR: [&str; 3] = [key::NODES.path, key::FIFO.path, key::RECEIVE.path];
 
 /// The settings whose values are nodes.
 const OF_NODES: [&str; 5] = [
-    "adversary.against",
-    "protocol.collector",
-    "protocol.quorum",
-    "protocol.voters.veto",
-    "workload.conduct",
+    key::AGAINST.path,
+    key::COLLECTOR.path,
+    key::QUORUM.path,
+    key::VOTERS_VETO.path,
+    key::CONDUCT.path,
 ];
 
 /// What these points assume, except at some paths: the main things with their load, and the minor ones.
@@ -95,8 +96,8 @@ pub(super) fn words<'a>(
 /// Whether agents work in steps on a store that keeps concurrent writes side by side.
 fn merges_siblings(point: &Point) -> bool {
     let keeps_siblings = || {
-        let protocol = &point.resolved()["protocol"];
-        protocol["versions"] == "vector" || protocol["type"] == "mv-register"
+        let resolved = point.resolved();
+        key::VERSIONS.at(&resolved) == "vector" || key::TYPE.at(&resolved) == "mv-register"
     };
     point.has_steps() && keeps_siblings()
 }
@@ -105,23 +106,19 @@ fn merges_siblings(point: &Point) -> bool {
 fn load(point: &Point) -> Option<String> {
     let workload = point.simulation.workload();
     let is_named = |it: &Assumed| {
-        ["workload.rate", "workload.think"].contains(&it.path.as_str()) && !it.words.is_empty()
+        [key::RATE.path, key::THINK.path].contains(&it.path.as_str()) && !it.words.is_empty()
     };
     let clients = format!("{} client{}", workload.clients, plural(workload.clients.into()));
     // A backlog, and so the latency under a high load, depends on how long the load lasts.
     let is_open = point.derived.assumed.iter().any(|it| it.path == "horizon")
-        && point
-            .derived
-            .assumed
-            .iter()
-            .all(|it| it.path != "workload.until" || it.words.is_empty())
+        && point.derived.assumed.iter().all(|it| it.path != key::UNTIL.path || it.words.is_empty())
         && workload.requests.is_none();
     let end = workload.until.unwrap_or(point.simulation.setup().horizon);
     let length = spoken(&json!(end.saturating_sub(workload.start)));
     let span = if is_open { format!(" for {length}") } else { String::new() };
     match (workload.operations.len() as u64, workload.rate) {
         (count @ 1.., _) => Some(format!("{count} given request{}", plural(count))),
-        _ if point.derived.curve.is_some() && point.param("workload.rate").is_some() => {
+        _ if point.derived.curve.is_some() && point.param(key::RATE.path).is_some() => {
             let warm_up = spoken(&json!(point.simulation.load())["warm_up"]);
             Some(format!("open loop of {clients} for {length}, of which {warm_up} are warm-up"))
         }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value as Json;
 
 use crate::base::diagnostic::{clean, clipped};
+use crate::base::key;
 use crate::base::setting_names::short_setting;
 use crate::base::values::text;
 use crate::findings::compared::Compared;
@@ -37,7 +38,7 @@ impl SideSettings {
         let (mut values, mut notable) = (leaves(settings), BTreeSet::new());
         if let Some(Point { derived, .. }) = point {
             for assumed in &derived.assumed {
-                if assumed.reason == curve::REASON && assumed.path != "protocol.batch" {
+                if assumed.reason == curve::REASON && assumed.path != key::BATCH.path {
                     values.remove(&assumed.path);
                 } else if !assumed.words.is_empty()
                     && assumed.path.starts_with("protocol.")
@@ -53,12 +54,12 @@ impl SideSettings {
             }
             notable.extend(derived.given.iter().map(|given| given.path.clone()));
         }
-        let [protocol, nodes] = ["kind", "nodes"].map(|key| text(&settings["protocol"][key]));
+        let [protocol, nodes] = [key::KIND.at(settings), key::NODES.at(settings)].map(text);
         // Clients that are part of the protocol choose their nodes themselves.
         if crate::load::point::entry(&protocol).is_some_and(|entry| entry.clients_on_network)
-            && !notable.contains("workload.retry")
+            && !notable.contains(key::RETRY.path)
         {
-            values.remove("workload.retry");
+            values.remove(key::RETRY.path);
         }
         Self { name: clean(name), protocol, nodes, values, notable }
     }
@@ -93,7 +94,7 @@ impl SideSettings {
     /// Whether its name or its size says that a setting has this value.
     fn implies(&self, path: &str, value: &str) -> bool {
         self.name.rsplit('=').next() == Some(value)
-            || path == "workload.clients" && value == self.nodes
+            || path == key::CLIENTS.path && value == self.nodes
     }
 }
 
@@ -111,7 +112,7 @@ pub(super) fn table(sides: &[SideSettings]) -> (Vec<Vec<String>>, Vec<&str>) {
         let distinct: BTreeSet<&String> = values.iter().flatten().copied().collect();
         // Each protocol has many keys of its own. Without a rate, the loop is closed.
         let is_notable = is_one_protocol
-            || ["workload.rate", "workload.reads"].contains(&path.as_str())
+            || [key::RATE.path, key::READS.path].contains(&path.as_str())
             || sides.iter().any(|side| side.notable.contains(path));
         let differs = distinct.len() > 1 || is_notable && values.contains(&None);
         let mut pairs = sides.iter().zip(&values);
@@ -132,12 +133,12 @@ pub(super) fn table(sides: &[SideSettings]) -> (Vec<Vec<String>>, Vec<&str>) {
 
 /// The settings that name a side, or that an answer has in other words.
 const ELSEWHERE: [&str; 6] = [
-    "protocol.label",
+    key::LABEL.path,
     RESOLVED_FROM_PATH,
-    "protocol.kind",
-    "protocol.nodes",
+    key::KIND.path,
+    key::NODES.path,
     "check",
-    "limits.events",
+    key::EVENTS.path,
 ];
 
 /// All settings by their paths, but for those that name the side or are told elsewhere.
@@ -162,12 +163,12 @@ pub(crate) fn leaves(settings: &Json) -> BTreeMap<String, String> {
     gather(settings, "", &mut found);
     found.retain(|path, _| !ELSEWHERE.contains(&path.as_str()));
     // A request that costs what a message costs is the rule, whether it is one or not.
-    if found.get("cost.request") == found.get("cost.receive") {
-        found.insert("cost.request".to_owned(), "0ms".to_owned());
+    if found.get(key::REQUEST.path) == found.get(key::RECEIVE.path) {
+        found.insert(key::REQUEST.path.to_owned(), "0ms".to_owned());
     }
     // An open loop has no pause.
-    if found.contains_key("workload.rate") {
-        found.remove("workload.think");
+    if found.contains_key(key::RATE.path) {
+        found.remove(key::THINK.path);
     }
     found
 }

@@ -4,6 +4,7 @@ use serde_json::json;
 use sim_core::time::Duration;
 
 use super::{Block, Screen};
+use crate::base::key;
 use crate::base::numbers::{short, spoken};
 use crate::findings::saturation::{Curve, Limit, Resource, expiring_timeout, limit};
 use crate::findings::sweep::Findings;
@@ -114,7 +115,7 @@ pub(crate) fn add(curves: &[Curve], points: &[Point], screen: &mut Screen) {
 /// The parts of the model that decide a peak and that the set-up does not name.
 fn model(point: &Point) -> Vec<String> {
     let (cost, mut sentences) = (&point.simulation.setup().cost, Vec::new());
-    if point.derived.assumed.iter().any(|it| it.path == "cost.receive") {
+    if point.derived.assumed.iter().any(|it| it.path == key::RECEIVE.path) {
         sentences.push(format!(
             "Receiving a message takes {} of CPU (message_cost).",
             spoken(cost.receive.as_millis_f64())

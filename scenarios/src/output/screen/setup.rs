@@ -6,6 +6,7 @@ use sim_core::fault::{Exit, Fault, FaultSpec};
 use sim_core::setup::{Gst, Setup};
 
 use crate::base::diagnostic::{clean, clipped};
+use crate::base::key;
 use crate::base::numbers::spoken_range;
 use crate::base::terminal::plural;
 use crate::load::identity::{identity, names_preset};
@@ -36,7 +37,7 @@ fn distinct(points: &[Point], of: impl Fn(&Point) -> String) -> Vec<String> {
 pub(crate) fn fault(spec: &FaultSpec, point: &Point) -> String {
     let stays = stays(point.simulation.setup());
     let hits_one_process =
-        spec.fault.exit() == Exit::Kill && !point.resolved()["protocol"]["kill_process"].is_null();
+        spec.fault.exit() == Exit::Kill && point.get(key::KILL_PROCESS).is_some();
     let can_stay = !hits_one_process
         && matches!(
             spec.fault,
@@ -44,8 +45,7 @@ pub(crate) fn fault(spec: &FaultSpec, point: &Point) -> String {
         );
     let words =
         clean(&spec.fault.to_string()).replace("corrupt ", "Byzantine ").replace("zone ", "");
-    let is_misleading =
-        words.ends_with("(program)") && !point.resolved()["workload"]["misleading"].is_null();
+    let is_misleading = words.ends_with("(program)") && point.get(key::MISLEADING).is_some();
     let words = if is_misleading { words.replace("(program)", "(wrong)") } else { words };
     let words = clipped(&point.names().shown(words.strip_suffix(" | rest").unwrap_or(&words)), 56);
     // The kernel's words for a fault of a clock leave out its size.
@@ -129,7 +129,7 @@ fn given(points: &[Point]) -> Option<String> {
         }
     }
     for setting in first.derived.given.iter() {
-        if setting.path == "protocol.like" && system(first).is_some() {
+        if setting.path == key::LIKE.path && system(first).is_some() {
             continue;
         }
         if !points.iter().all(|point| point.derived.given.contains(setting)) {

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::WIDTH;
 use crate::base::diagnostic::clipped;
+use crate::base::key;
 use crate::debug::course::{Course, Grid};
 use crate::findings::budget::Budget;
 use crate::findings::failure::Failure;
@@ -45,7 +46,7 @@ pub(crate) fn of(
     let (run, pictured) = pictured::run(findings, cause, budget?)?;
     let course = &pictured.0;
     let outages = course.outages();
-    let has_agents = findings.plan.points[0].resolved()["workload"].get("thinking").is_some();
+    let has_agents = findings.plan.points[0].get(key::THINKING).is_some();
     let cause =
         if has_agents { "; each agent notices a fault only at its own next request" } else { "" };
     Some(Strip {

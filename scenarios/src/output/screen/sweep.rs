@@ -7,6 +7,7 @@ use super::differences::SideSettings;
 use super::run::{WITNESS, beyond};
 use super::saturation;
 use crate::base::edit::Edits;
+use crate::base::key;
 use crate::findings::saturation::curves;
 use sim_core::settings::Origin;
 
@@ -156,8 +157,9 @@ fn remark(findings: &Findings<'_>) -> Option<String> {
             "The loss never ends, so {property} has no deadline that could be checked."
         ));
     }
-    let is_short =
-        |point: &Point| point.document().get("horizon").is_some_and(|it| it.origin != Origin(0));
+    let is_short = |point: &Point| {
+        point.document().get(key::HORIZON.path).is_some_and(|it| it.origin != Origin(0))
+    };
     if let Conclusion::LivenessUndecided { property } = &findings.conclusion
         && findings.plan.points.iter().all(is_short)
     {

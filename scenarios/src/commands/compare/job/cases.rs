@@ -9,6 +9,7 @@ use super::Job;
 use super::coordinators::{Coordinator, RAFT, SINGLE, Work};
 use super::lineup::Lineup;
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::team::liars::STRATEGY;
 use crate::team::providers::DOWN;
 
@@ -86,7 +87,7 @@ impl Condition {
             // The loss of a follower would show nothing, so the agent that the fault hits leads first.
             settings.extend(
                 (coordinator.mechanism == RAFT)
-                    .then(|| setting("protocol.first_leader", json!(agent.0))),
+                    .then(|| setting(key::FIRST_LEADER.path, json!(agent.0))),
             );
             Case { target: Some(lineup.name(agent)), strategy: strategy.cloned(), settings }
         };
@@ -127,7 +128,7 @@ impl Condition {
                 for provider in lineup.team.providers() {
                     let mut settings =
                         vec![setting("fault", json!([])), setting(DOWN, json!(provider))];
-                    for path in ["workload.down_at", "workload.down_for"] {
+                    for path in [key::DOWN_AT.path, key::DOWN_FOR.path] {
                         settings.extend(length.map(|time| setting(path, json!(time))));
                     }
                     cases.push(Case { target: Some(clean(provider)), strategy: None, settings });

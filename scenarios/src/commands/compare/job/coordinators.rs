@@ -8,6 +8,7 @@ use super::Job;
 use super::design::Design;
 use super::lineup::Lineup;
 use super::search::{Found, Frontier};
+use crate::base::key;
 use crate::study::figure::RUNS_TO_RANK;
 use crate::team::panel::RULE;
 
@@ -98,16 +99,16 @@ fn of_frontier(lineup: &Lineup, frontier: &Frontier) -> Vec<Coordinator> {
             .into_iter()
             .filter(|it| design.agents().any(|own| own == it.index()));
         let mut coordinator = Coordinator::new(&name, "consensus-voting", Work::SomeAnswers)
-            .with("workload.ask", design.ask())
+            .with(key::ASK.path, design.ask())
             .with(RULE, "plurality")
-            .with("protocol.ties_to", Vec::<NodeId>::from_iter(order))
-            .with("protocol.deadline", lineup.deadline() * design.groups.len() as u64);
+            .with(key::TIES_TO.path, Vec::<NodeId>::from_iter(order))
+            .with(key::DEADLINE.path, lineup.deadline() * design.groups.len() as u64);
         if design.groups.len() > 1 {
-            coordinator = coordinator.with("workload.ask_next_after", lineup.deadline());
+            coordinator = coordinator.with(key::ASK_NEXT_AFTER.path, lineup.deadline());
         }
         let equal = lineup.team.is_weighted().then(|| vec![1; frontier.weights.len()]);
         if let Some(weights) = super::frontier::weights(frontier, found).or(equal) {
-            coordinator = coordinator.with("protocol.voters.weights", weights);
+            coordinator = coordinator.with(key::VOTERS_WEIGHTS.path, weights);
         }
         all.push(Coordinator { found: Some((*found).clone()), ..coordinator.growing(1, lineup) });
     }
@@ -121,24 +122,24 @@ fn of_decision(lineup: &Lineup) -> Vec<Coordinator> {
     let counting = |name, mechanism, rule| {
         let mut coordinator = Coordinator::new(name, mechanism, Work::AllAnswers)
             .with(RULE, rule)
-            .with("protocol.tie", "undecided");
+            .with(key::TIE.path, "undecided");
         coordinator.settings.extend(lineup.counting.iter().cloned());
         coordinator
     };
     let mut orchestrator = counting("orchestrator", "consensus-voting", "plurality")
-        .with("protocol.deadline", deadline);
+        .with(key::DEADLINE.path, deadline);
     if lineup.breaks_ties() {
-        orchestrator = orchestrator.with("protocol.ties_to", lineup.team.by_rank());
+        orchestrator = orchestrator.with(key::TIES_TO.path, lineup.team.by_rank());
     }
     vec![
         alone(SINGLE)
-            .with("workload.ask", [best])
-            .with("protocol.quorum", format!("majority({best})")),
+            .with(key::ASK.path, [best])
+            .with(key::QUORUM.path, format!("majority({best})")),
         alone("agent + substitute")
-            .with("workload.ask", [best, substitute])
-            .with("workload.ask_next_after", deadline)
-            .with("protocol.quorum", 1)
-            .with("protocol.deadline", deadline * 2),
+            .with(key::ASK.path, [best, substitute])
+            .with(key::ASK_NEXT_AFTER.path, deadline)
+            .with(key::QUORUM.path, 1)
+            .with(key::DEADLINE.path, deadline * 2),
         orchestrator.growing(1, lineup),
         counting(VOTE, "consensus-voting", "majority(all)").growing(2, lineup),
         counting(BYZANTINE_AGREEMENT, "byzantine-coordinator", "majority(all)").growing(3, lineup),
@@ -148,22 +149,22 @@ fn of_decision(lineup: &Lineup) -> Vec<Coordinator> {
 }
 
 fn of_shared_state(lineup: &Lineup) -> Vec<Coordinator> {
-    let raft = |name, step, work| Coordinator::new(name, RAFT, work).with("workload.step", step);
+    let raft = |name, step, work| Coordinator::new(name, RAFT, work).with(key::STEP.path, step);
     let all = [
         raft("Raft", "read-write", Work::WholeValues),
         raft("Raft + compare-and-set", "compare-and-set", Work::WholeValues),
         raft("Raft + lock", "lock", Work::WholeValues),
         Coordinator::new("quorums", "quorum-manager", Work::WholeValues)
-            .with("protocol.versions", "coordinator-clock"),
+            .with(key::VERSIONS.path, "coordinator-clock"),
         Coordinator::new("gossip", "crdt-synchronizer", Work::WholeValues)
-            .with("protocol.type", "lww-register")
-            .with("protocol.eager", false),
+            .with(key::TYPE.path, "lww-register")
+            .with(key::EAGER.path, false),
         raft("Raft + append", "append", Work::Changes),
         Coordinator::new("CRDT", "crdt-synchronizer", Work::Changes)
-            .with("protocol.type", "or-set")
-            .with("workload.removes", "0%"),
+            .with(key::TYPE.path, "or-set")
+            .with(key::REMOVES.path, "0%"),
     ];
-    all.map(|coordinator| paced(coordinator.with("workload.until", lineup.work_time()), lineup))
+    all.map(|coordinator| paced(coordinator.with(key::UNTIL.path, lineup.work_time()), lineup))
         .into()
 }
 
@@ -172,11 +173,11 @@ fn paced(coordinator: Coordinator, lineup: &Lineup) -> Coordinator {
     let Some(beat) = lineup.slow_heartbeat() else { return coordinator };
     match coordinator.mechanism {
         RAFT => coordinator
-            .with("protocol.heartbeat", beat)
-            .with("protocol.election_timeout", DurationRange { min: beat * 3, max: beat * 6 }),
-        "quorum-manager" => coordinator
-            .with("protocol.retransmit", beat * 2)
-            .with("protocol.anti_entropy", beat * 10),
-        _ => coordinator.with("protocol.interval", beat * 2),
+            .with(key::HEARTBEAT.path, beat)
+            .with(key::ELECTION_TIMEOUT.path, DurationRange { min: beat * 3, max: beat * 6 }),
+        "quorum-manager" => {
+            coordinator.with(key::RETRANSMIT.path, beat * 2).with(key::ANTI_ENTROPY.path, beat * 10)
+        }
+        _ => coordinator.with(key::INTERVAL.path, beat * 2),
     }
 }

@@ -10,6 +10,7 @@ use super::{HELP, Job, load};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::edit::Edits;
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::base::values::{settings, text};
 use crate::findings::panels::is_for_choosing;
@@ -36,14 +37,14 @@ pub(super) const OF_COUNTING: [&str; 3] = ["rule", "tie", "voters"];
 
 /// The settings that say what the agents think, for all of them or for each in a team.
 const VIEWS: [&str; 8] = [
-    "workload.truth.competence",
-    "workload.competence",
-    "workload.opinions",
-    "workload.opinion",
-    "workload.impartial",
-    "workload.worth",
-    "workload.ballots",
-    "workload.answers",
+    key::TRUTH_COMPETENCE.path,
+    crate::team::COMPETENCE,
+    key::OPINIONS.path,
+    crate::team::OPINION,
+    key::IMPARTIAL.path,
+    key::WORTH.path,
+    key::BALLOTS.path,
+    key::ANSWERS.path,
 ];
 
 pub(super) struct Lineup {
@@ -72,7 +73,7 @@ impl Lineup {
     pub(super) fn read(job: Job, edits: &Edits, written: &Written) -> Result<Self, Error> {
         let (_, mechanism) = JOBS[job as usize];
         let (default, mut edits) = (CommandDefault::new, edits.clone());
-        if written.has("workload.answers") {
+        if written.has(key::ANSWERS.path) {
             // Otherwise a table is swept over panels and rules.
             let whole =
                 vec![default(PANEL, json!("all"), ""), default(RULE, json!("majority(all)"), "")];
@@ -81,7 +82,7 @@ impl Lineup {
 
         // Calls can fail only if they take time, so even a first look at the team needs that default.
         let thinking =
-            || default("workload.thinking", json!(["10s..30s"]), "a model call takes 10–30 s");
+            || default(key::THINKING.path, json!(["10s..30s"]), "a model call takes 10–30 s");
         let mut trial = edits.clone();
         written.complete(&mut trial, vec![thinking()]);
         let alone = load(mechanism, &trial)?.points.remove(0);
@@ -95,9 +96,9 @@ impl Lineup {
         }
 
         let has_price =
-            written.has("workload.price") || table.is_some_and(|it| !it.prices.is_empty());
+            written.has(key::PRICE.path) || table.is_some_and(|it| !it.prices.is_empty());
         let has_tokens =
-            written.has("workload.tokens") || table.is_some_and(|it| !it.tokens.is_empty());
+            written.has(key::TOKENS.path) || table.is_some_and(|it| !it.tokens.is_empty());
         let cost = match (has_price, has_tokens) {
             (true, _) => ["price_units", "cost"],
             (false, true) => ["tokens_count", "tokens"],
@@ -107,13 +108,12 @@ impl Lineup {
         // Mechanisms differ in their default teams.
         let mut defaults = vec![default(NODES, json!(agents), "").unless(&["team"])];
         defaults.extend(table.is_none_or(|it| it.nanos.is_empty()).then(thinking));
-        defaults.extend(
-            (!has_price && !has_tokens).then(|| default("workload.tokens", json!([1]), "")),
-        );
+        defaults
+            .extend((!has_price && !has_tokens).then(|| default(key::TOKENS.path, json!([1]), "")));
         if job == Job::Decision {
             let words = "each agent is right in 80 %";
             defaults
-                .push(default("workload.truth.competence", json!(["80%"]), words).unless(&VIEWS));
+                .push(default(key::TRUTH_COMPETENCE.path, json!(["80%"]), words).unless(&VIEWS));
         }
         let assumed = written.complete(&mut edits, defaults);
         let point = load(mechanism, &edits)?.points.remove(0);
@@ -133,7 +133,7 @@ impl Lineup {
         };
         let options = match &team.answers {
             Some(answers) => answers.table().texts.len(),
-            None => point.resolved()["workload"]["options"].as_array().map_or(2, Vec::len),
+            None => key::OPTIONS.at(&point.resolved()).as_array().map_or(2, Vec::len),
         };
         let mut lineup = Self {
             job,
@@ -152,7 +152,7 @@ impl Lineup {
         // The retries of requests, and the time that copies get to converge, slow down with the other timers.
         if let Some(beat) = lineup.slow_heartbeat() {
             let times = vec![
-                default("workload.timeout", json!(beat * 10), ""),
+                default(key::TIMEOUT.path, json!(beat * 10), ""),
                 default("patience", json!(beat * 200), ""),
             ];
             written.complete(&mut lineup.edits, times);
@@ -237,7 +237,7 @@ impl Lineup {
     /// Whether the orchestrator gives a tie to the best agent, since the user has no rule of their own.
     pub(super) fn breaks_ties(&self) -> bool {
         let is_own = |(path, value): &(String, Json)| {
-            path == "protocol.tie" || path == RULE && value != "plurality"
+            path == key::TIE.path || path == RULE && value != "plurality"
         };
         self.has_truth() && !self.counting.iter().any(is_own)
     }
@@ -265,10 +265,8 @@ impl Lineup {
         let tally = opinions::tally(&self.point)?;
         let (name, _) =
             tally.first().filter(|(_, most)| tally.get(1).is_none_or(|(_, next)| next < most))?;
-        let place = self.point.resolved()["workload"]["options"]
-            .as_array()?
-            .iter()
-            .position(|it| it == name)?;
+        let place =
+            key::OPTIONS.at(&self.point.resolved()).as_array()?.iter().position(|it| it == name)?;
         Some((place, clipped(&clean(name), 12)))
     }
 
@@ -301,11 +299,16 @@ impl Lineup {
     pub(super) fn may_be_late(&self, agent: NodeId) -> bool {
         let own = &self.team.agents[agent.index()];
         let is_slow = own.thinking.as_ref().is_some_and(|it| it.span().max >= self.deadline());
-        let workload = self.point.resolved()["workload"].take();
+        let resolved = self.point.resolved();
         is_slow
-            || ["call_errors", "call_hangs", "call_retries", "answers"]
-                .iter()
-                .any(|it| workload.get(it).is_some())
+            || [
+                key::CALL_ERRORS.path,
+                key::CALL_HANGS.path,
+                key::CALL_RETRIES.path,
+                key::ANSWERS.path,
+            ]
+            .iter()
+            .any(|it| crate::base::values::at(&resolved, it).is_some())
     }
 
     /// The longest time of one attempt of a call.

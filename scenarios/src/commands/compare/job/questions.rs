@@ -2,6 +2,7 @@
 //!
 //! Recorded answers are such a table already. For assumed competences it is drawn by the model that the runs use.
 
+use crate::base::key;
 use protocols::problem::decision::{AnswerPatterns, AnswerTable, Decision, Load};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -49,7 +50,7 @@ fn read<T: DeserializeOwned + Default>(workload: &Json, keys: &[&str]) -> T {
 impl Questions {
     /// The answers of these agents to the questions with these numbers. Those of recorded answers must have a truth.
     pub(super) fn of(lineup: &Lineup, agents: &[usize], numbers: &[usize]) -> Self {
-        let workload = lineup.point.resolved()["workload"].take();
+        let workload = lineup.point.resolved()[key::WORKLOAD.path].take();
         let failures: CallFailures =
             read(&workload, &["call_errors", "call_hangs", "call_timeout", "call_retries"]);
         let mut load: Load = read(&workload, &["options", "truth"]);
@@ -58,7 +59,7 @@ impl Questions {
                 agents.iter().filter_map(|it| lineup.team.agents[*it].competence).collect();
         }
         let table = lineup.team.answers.as_ref().map(|it| it.table());
-        let (wait, has_own_times) = (lineup.deadline(), workload.get("thinking").is_some());
+        let (wait, has_own_times) = (lineup.deadline(), lineup.point.get(key::THINKING).is_some());
 
         let mut patterns = AnswerPatterns::default();
         for &number in numbers {

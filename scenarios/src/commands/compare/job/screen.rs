@@ -8,6 +8,7 @@ use super::grid::{Column, Grid, TIME, in_unit, share};
 use super::measures::{SPLIT, WRONG};
 use super::{Job, advice};
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::base::numbers::{and, spoken};
 use crate::base::values::text;
 use crate::output::screen::{Block, Screen};
@@ -255,28 +256,28 @@ fn of_shared_state(grid: &Grid<'_>) -> Vec<String> {
 
 pub(super) fn assumed(grid: &Grid<'_>) -> Vec<String> {
     const SHARED: [&str; 11] = [
-        "workload.truth.source",
-        "workload.bad_changes",
-        "workload.obeys_retry_after",
-        "workload.thinking.tail",
-        "network.latency",
+        crate::team::ABOUT_TRUTH,
+        key::BAD_CHANGES.path,
+        key::OBEYS_RETRY_AFTER.path,
+        crate::team::ABOUT_TAIL,
+        key::LATENCY.path,
         "team",
-        "workload.provider",
-        "workload.call_timeout",
-        "workload.call_backoff",
-        "workload.call_jitter",
-        "workload.call_retries",
+        key::PROVIDER.path,
+        key::CALL_TIMEOUT.path,
+        key::CALL_BACKOFF.path,
+        key::CALL_JITTER.path,
+        key::CALL_RETRIES.path,
     ];
     let lineup = grid.lineup;
     let mut assumed = lineup.assumed.clone();
 
-    let load = lineup.point.resolved()["workload"].take();
-    assumed.extend(load.get("truth").map(|_| format!("{} options", lineup.options)));
+    assumed.extend(lineup.point.get(key::TRUTH).map(|_| format!("{} options", lineup.options)));
     if lineup.job == Job::Decision && lineup.team.providers().is_empty() {
         assumed.push("no provider fails (provider=a,a,b tries that)".to_owned());
     }
     assumed.extend(
-        load["default"]
+        key::DEFAULT
+            .at(&lineup.point.resolved())
             .as_str()
             .map(|option| format!("what is undecided becomes {}", clean(option))),
     );

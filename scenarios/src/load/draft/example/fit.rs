@@ -8,6 +8,7 @@ use sim_core::time::{Duration, DurationRange};
 use super::{ADAPT, Part, TEMPLATE, has_own, inherited};
 use crate::base::assumed::Assumed;
 use crate::base::document::{at_mut, entry_mut, items, items_mut, splice, take, take_at, text_of};
+use crate::base::key;
 use crate::base::values::{plain, settings_at};
 use crate::load::dropped::Dropped;
 use crate::team::calls::slowest_call;
@@ -155,16 +156,15 @@ impl Case<'_> {
 
     /// The options follow from the user's opinions. An opinion for the example's k-th option is one for the user's.
     fn fit_options(&mut self, of_example: Option<Vec<String>>) {
-        const PATH: &str = "workload.options";
         let usual = || protocols::problem::decision::Load::default().options;
         let before: Vec<String> = of_example.unwrap_or_else(usual);
-        if !self.is_own(PATH) && self.is_own("workload.opinions") {
+        if !self.is_own(key::OPTIONS.path) && self.is_own("workload.opinions") {
             let opinions = self.read("workload.opinions").unwrap_or_default();
             if let Some(options) = options_for(opinions, &before) {
-                self.set(PATH, &json!(options));
+                self.set(key::OPTIONS.path, &json!(options));
             }
         }
-        let options: Vec<String> = self.read(PATH).unwrap_or_default();
+        let options: Vec<String> = self.read(key::OPTIONS.path).unwrap_or_default();
         if options.is_empty() || options == before {
             return;
         }

@@ -1,0 +1,311 @@
+//! The keys of a scenario that the code names, each with its type. A wrong name does not compile.
+//!
+//! A key of a section gets its schema from the field that reads it, and a test compares the two. A key at the top of a file
+//! gets its schema from its type and its comment here, unless it has no comment: then `load::schema` writes it.
+
+use std::marker::PhantomData;
+
+use schemars::{Schema, SchemaGenerator};
+use serde::de::DeserializeOwned;
+use serde_json::Value as Json;
+use sim_core::adversary::AdversarySpec;
+use sim_core::rng::Ratio;
+use sim_core::setup::ClockSpec;
+use sim_core::setup::CostSpec;
+use sim_core::setup::DiskSpec;
+use sim_core::setup::Gst;
+use sim_core::setup::Limits;
+use sim_core::setup::NetworkSpec;
+use sim_core::setup::Recovery;
+use sim_core::time::Duration;
+
+/// The path of a setting whose value is a `T`. A key that takes several forms is one of `Json`.
+pub(crate) struct Key<T> {
+    pub(crate) path: &'static str,
+    value: PhantomData<T>,
+}
+
+impl<T: DeserializeOwned> Key<T> {
+    /// Its value in resolved settings; `None` if they lack it.
+    pub(crate) fn of(&self, settings: &Json) -> Option<T> {
+        T::deserialize(Some(self.at(settings)).filter(|value| !value.is_null())?).ok()
+    }
+
+    /// The same as it is stored, or null.
+    pub(crate) fn at<'a>(&self, settings: &'a Json) -> &'a Json {
+        self.path.split('.').fold(settings, |table, name| &table[name])
+    }
+
+    pub(crate) fn slot<'a>(&self, settings: &'a mut Json) -> &'a mut Json {
+        slot(settings, self.path)
+    }
+}
+
+/// The place of a path, which is made if it is missing.
+pub(crate) fn slot<'a>(settings: &'a mut Json, path: &str) -> &'a mut Json {
+    path.split('.').fold(settings, |table, name| &mut table[name])
+}
+
+/// A group of keys that a command honours or ignores as a whole.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Topic {
+    /// The protocol, its load and its disks. Every command honours these.
+    System,
+    Timing,
+    Faults,
+    Seeds,
+    Axes,
+    Expectations,
+    Curve,
+    Sentences,
+    Yearly,
+    Charts,
+    Sides,
+}
+
+pub(crate) struct Declared {
+    pub(crate) path: &'static str,
+    pub(crate) description: &'static str,
+    /// That of its type.
+    pub(crate) schema: fn(&mut SchemaGenerator) -> Schema,
+    pub(crate) topic: Topic,
+}
+
+/// The keys at the top of a file, without the tables of systems.
+pub(crate) fn of_files() -> impl Iterator<Item = &'static str> {
+    ALL.iter().map(|key| key.path).filter(|path| !path.contains('.'))
+}
+
+macro_rules! keys {
+    ($($(#[doc = $description:literal])? $name:ident = $path:literal: $type:ty $(, $topic:ident)?;)*) => {
+        $(pub(crate) const $name: Key<$type> = Key { path: $path, value: PhantomData };)*
+
+        pub(crate) const ALL: &[Declared] = &[$(Declared {
+            path: $name.path,
+            description: concat!($($description)?),
+            schema: SchemaGenerator::subschema_for::<$type>,
+            topic: [$(Topic::$topic,)? Topic::System][0],
+        }),*];
+    };
+}
+
+keys! {
+    ADAPT = "adapt": Vec<Json>, System;
+    /// Byzantine adversary.
+    ADVERSARY = "adversary": AdversarySpec, System;
+    /// Allows settings for which the protocol does not guarantee safety.
+    ALLOW_UNSAFE = "allow_unsafe": bool, System;
+    ANSWER = "answer": Json, Sentences;
+    APPEND = "append": Json, System;
+    BUDGET = "budget": Json, Faults;
+    CHART = "chart": Vec<Json>, Charts;
+    /// Properties that are checked whether the protocol guarantees them or not; those of which something is expected always are. The audits survives_restart and justified_steps run only if they are named.
+    CHECK = "check": Vec<String>, System;
+    /// Clocks of the nodes.
+    CLOCK = "clock": ClockSpec, Timing;
+    /// Protocols and systems that run side by side. A key or flag that only some have applies to those, and logs and stores get one load.
+    COMPARED = "compared": Vec<String>, System;
+    CORRECTIONS = "corrections": Vec<Json>, System;
+    /// Processing cost of messages.
+    COST = "cost": CostSpec, Timing;
+    CURVE = "curve": Json, Curve;
+    DEFAULTS = "defaults": u64, System;
+    /// Maximum delay of a message that is sent after GST.
+    DELTA = "delta": Duration, System;
+    /// Disks of the nodes.
+    DISK = "disk": DiskSpec, System;
+    EDITION = "edition": u64, System;
+    /// With false, a built-in use case loses its title, expectations and duration, and is fitted to the team.
+    EXAMPLE = "example": bool, System;
+    EXPECT = "expect": Json, Expectations;
+    /// With false, inherited expectations that runs fail are dropped.
+    EXPECT_FAILURE = "expect_failure": bool, System;
+    /// Scenario that this one extends; it provides the settings missing here.
+    EXTENDS = "extends": String, System;
+    FAULT = "fault": Json, Faults;
+    FOUND = "found": Json, System;
+    /// Global stabilisation time: faults end.
+    GST = "gst": Gst, System;
+    /// Latest end of a run.
+    HORIZON = "horizon": Duration, Timing;
+    /// Says that the first expectation is known to fail. The scenario reports this, and fails when it is gone.
+    KNOWN = "known": String, Expectations;
+    /// Limits on the size of a run.
+    LIMITS = "limits": Limits, System;
+    /// Longest time for which a run is watched after its measurements; 1s by default.
+    LINGER = "linger": Duration, Timing;
+    LIVENESS_TIMEOUT = "liveness_timeout": Duration, System;
+    MATRIX = "matrix": Json, System;
+    MECHANISM = "mechanism": Json, System;
+    /// Name; the name of the file by default.
+    NAME = "name": String, System;
+    /// Network links.
+    NETWORK = "network": NetworkSpec, Timing;
+    /// Order of events that a run follows instead of the clock, as `synod explore` writes it.
+    ORDER = "order": Vec<String>, System;
+    PATIENCE = "patience": Duration, System;
+    PER_YEAR = "per_year": Json, Yearly;
+    PROFILE = "profile": Json, System;
+    PROTOCOL = "protocol": Json, System;
+    /// Which nodes are up after GST.
+    RECOVERY = "recovery": Recovery, System;
+    SERVER_FILE = "server_file": Json, System;
+    SWEEP = "sweep": Json, System;
+    TEAM = "team": Json, System;
+    TEMPLATE = "template": Json, System;
+    TIMING = "timing": Json, System;
+    /// Title of the scenario, in one line.
+    TITLE = "title": String, System;
+    WORKLOAD = "workload": Json, System;
+
+    AGAINST = "adversary.against": Json;
+    MESSAGES = "adversary.messages": Vec<Json>;
+    STRATEGY = "adversary.strategy": String;
+
+    RECEIVE = "cost.receive": Duration;
+    REQUEST = "cost.request": Duration;
+
+    KINDS = "disk.kinds": Json;
+    SYNC = "disk.sync": Json;
+
+    EVENTS = "limits.events": u64;
+
+    MECHANISM_COMPETENCE = "mechanism.competence": Ratio;
+    MECHANISM_OPINION = "mechanism.opinion": String;
+
+    FIFO = "network.fifo": bool;
+    LATENCY = "network.latency": Json;
+    LAYOUT = "network.layout": Json;
+    LOSS = "network.loss": Ratio;
+    REGIONS = "network.regions": Json;
+    ROUND_TRIP = "network.round_trip": Json;
+    WITNESS = "network.witness": Json;
+    ZONES = "network.zones": Json;
+
+    ACKS = "protocol.acks": Json;
+    ANTI_ENTROPY = "protocol.anti_entropy": Duration;
+    ATTACK = "protocol.attack": String;
+    BATCH = "protocol.batch": u64;
+    CLIENT_COUNT = "protocol.client.count": u64;
+    CLIENTS_REACH = "protocol.clients_reach": String;
+    COLLECTOR = "protocol.collector": u64;
+    COPIES = "protocol.copies": u64;
+    DEADLINE = "protocol.deadline": Duration;
+    EAGER = "protocol.eager": bool;
+    ELECTION_TIMEOUT = "protocol.election_timeout": String;
+    FILES = "protocol.files": Json;
+    FIRST_LEADER = "protocol.first_leader": u64;
+    FLUSH = "protocol.flush": String;
+    FLUSH_EVERY = "protocol.flush_every": Duration;
+    FOLDER = "protocol.folder": String;
+    HEARTBEAT = "protocol.heartbeat": Duration;
+    INTERVAL = "protocol.interval": Duration;
+    KILL_PROCESS = "protocol.kill_process": String;
+    KIND = "protocol.kind": Json;
+    LABEL = "protocol.label": String;
+    LAG = "protocol.lag": Duration;
+    LAG_BYTES = "protocol.lag_bytes": u64;
+    LEADER_VIEWS = "protocol.leader_views": u64;
+    LEADING_VOTER = "protocol.leading_voter": u64;
+    LIKE = "protocol.like": Json;
+    LOSES_ALL = "protocol.loses_all": bool;
+    MAX_IN_SYNC = "protocol.max_in_sync": u64;
+    MAX_LAG = "protocol.max_lag": Duration;
+    PROTOCOL_MEMBERS = "protocol.members": u64;
+    MIN_IN_SYNC = "protocol.min_in_sync": u64;
+    MUTANT = "protocol.mutant": Json;
+    NODES = "protocol.nodes": u64;
+    ON_RESTART = "protocol.on_restart": String;
+    PERIOD = "protocol.period": Duration;
+    PROMOTION = "protocol.promotion": Duration;
+    QUORUM = "protocol.quorum": Json;
+    READ_QUORUM = "protocol.read_quorum": u64;
+    REPLAY_TIME = "protocol.replay_time": Duration;
+    RESOLVED_FROM = "protocol.resolved_from": Json;
+    RETRANSMIT = "protocol.retransmit": Json;
+    RULE = "protocol.rule": String;
+    SESSION = "protocol.session": Duration;
+    START_UP = "protocol.start_up": Duration;
+    TAKES = "protocol.takes": Json;
+    TEARING = "protocol.tearing": String;
+    TIE = "protocol.tie": String;
+    TIES_TO = "protocol.ties_to": Vec<Json>;
+    TIMEOUT_FACTOR = "protocol.timeout_factor": Json;
+    TYPE = "protocol.type": String;
+    VERSIONS = "protocol.versions": String;
+    VIEW_CHANGE_TIMEOUT = "protocol.view_change_timeout": Duration;
+    VOTER_QUORUM = "protocol.voter_quorum": u64;
+    PROTOCOL_VOTERS = "protocol.voters": Json;
+    VOTERS_VETO = "protocol.voters.veto": Vec<Json>;
+    VOTERS_WEIGHTS = "protocol.voters.weights": Vec<Json>;
+    VOTING_POWER = "protocol.voting_power": Vec<Json>;
+    WITHOUT_DATA = "protocol.without_data": Vec<Json>;
+    WRITE_QUORUM = "protocol.write_quorum": u64;
+
+    RACKS = "server_file.racks": bool;
+    SERVER_FILE_VOTERS = "server_file.voters": u64;
+
+    DRAW = "sweep.draw": u64, Axes;
+    EXCLUDE = "sweep.exclude": Vec<Json>, Axes;
+    ONLY = "sweep.only": Json;
+    OVER = "sweep.over": Json, Axes;
+    POINT = "sweep.point": Vec<Json>;
+    SEEDS = "sweep.seeds": String, Seeds;
+    SIDES = "sweep.sides": String, Sides;
+
+    ALWAYS = "workload.always": Json;
+    ANSWERS = "workload.answers": Json;
+    ASK = "workload.ask": Vec<Json>;
+    ASK_NEXT_AFTER = "workload.ask_next_after": Duration;
+    BAD_CHANGES = "workload.bad_changes": Ratio;
+    BALLOTS = "workload.ballots": Json;
+    CALL_BACKOFF = "workload.call_backoff": Duration;
+    CALL_ERRORS = "workload.call_errors": Vec<Json>;
+    CALL_HANGS = "workload.call_hangs": Vec<Json>;
+    CALL_JITTER = "workload.call_jitter": bool;
+    CALL_RETRIES = "workload.call_retries": u64;
+    CALL_TIMEOUT = "workload.call_timeout": Duration;
+    CASCADE = "workload.cascade": Vec<Json>;
+    CLIENT_PLACEMENT = "workload.client_placement": Json;
+    CLIENTS = "workload.clients": u64;
+    CLIENTS_AT = "workload.clients_at": String;
+    CONDUCT = "workload.conduct": Vec<Json>;
+    DEFAULT = "workload.default": String;
+    DOWN_AT = "workload.down_at": Duration;
+    DOWN_FOR = "workload.down_for": Duration;
+    IMPARTIAL = "workload.impartial": bool;
+    KEYS = "workload.keys": u64;
+    WORKLOAD_MEMBERS = "workload.members": Vec<Json>;
+    MISLEADING = "workload.misleading": Vec<Json>;
+    OBEYS_RETRY_AFTER = "workload.obeys_retry_after": bool;
+    OPERATIONS = "workload.operations": Json;
+    OPINIONS = "workload.opinions": Vec<Json>;
+    OPTIONS = "workload.options": Vec<String>;
+    OUTCOMES = "workload.outcomes": Vec<Json>;
+    PANEL = "workload.panel": Vec<Json>;
+    PASSING = "workload.passing": String;
+    PAYLOAD = "workload.payload": Json;
+    PIE = "workload.pie": u64;
+    PRICE = "workload.price": Json;
+    PROVIDER = "workload.provider": Vec<Json>;
+    PROVIDER_DOWN = "workload.provider_down": String;
+    RATE = "workload.rate": String;
+    READ_LEVELS = "workload.read_levels": Json;
+    READS = "workload.reads": Ratio;
+    REMOVES = "workload.removes": Ratio;
+    RETRY = "workload.retry": String;
+    START = "workload.start": Duration;
+    STEP = "workload.step": String;
+    THINK = "workload.think": Duration;
+    THINKING = "workload.thinking": Json;
+    TIMEOUT = "workload.timeout": Duration;
+    TOKENS = "workload.tokens": Json;
+    TRUTH = "workload.truth": Json;
+    TRUTH_COMPETENCE = "workload.truth.competence": Vec<Json>;
+    TRUTH_CORRELATION = "workload.truth.correlation": Ratio;
+    UNTIL = "workload.until": Duration;
+    VALUES = "workload.values": Vec<Json>;
+    WARM_UP = "workload.warm_up": Duration;
+    WORTH = "workload.worth": Vec<Json>;
+    WRITERS = "workload.writers": u64;
+}
