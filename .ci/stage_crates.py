@@ -21,9 +21,9 @@ CRATES = {
     "reports/records": ["src"],
     "scenarios": ["src", "catalog", "mechanisms"],
     "scenarios/programs": ["src", "go", "js", "python"],
-    "scenarios/synod-tracer": ["src"],
-    "scenarios/machines": ["src"],
-    "scenarios/synod-libc": ["src"],
+    "scenarios/synod-test/synod-tracer": ["src"],
+    "scenarios/synod-test/machines": ["src"],
+    "scenarios/synod-test/synod-libc": ["src"],
     "scenarios/synod-test": ["src"],
 }
 KEYWORDS = ["simulation", "consensus", "distributed-systems", "fault-injection", "deterministic"]
