@@ -2,6 +2,19 @@
 //!
 //! A listener keeps no state until the third segment of the handshake. It answers with a cookie that names its boot, so
 //! that no segment of an old connection opens one after a restart.
+//!
+//! The aim is that a program sees what it could see of Linux: short reads and writes, full buffers, resets, half-closed
+//! connections, and timeouts. The stream is a sequence of numbered parts. A `Sender` cuts the bytes of a step into parts and
+//! keeps each until it is acknowledged. The other end puts them in order, and announces how much room it has. After a
+//! timeout, all unacknowledged parts are sent again.
+//!
+//! Each byte is thus read once and in order, or the reader gets an error. No part is acknowledged before it was sent.
+//!
+//! The speed of a transfer is not the aim, so the following are left out:
+//!
+//! - There is no congestion control. A fixed number of segments may be on their way.
+//! - There are no selective acknowledgements, so one loss repeats all that follows it.
+//! - Parts have numbers that never wrap, in place of sequence numbers of bytes, and no checksums.
 
 mod segment;
 mod timers;

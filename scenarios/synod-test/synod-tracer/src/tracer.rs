@@ -3,6 +3,23 @@
 //! Each thread of the program has a simulated thread, which resumes it, waits for its next call, and makes that call in
 //! its place. So only one of them runs at a time, and they change at points that repeat. A call reaches Linux only if
 //! `filter` or `calls` lists it.
+//!
+//! A program is unchanged, so each way in which it could learn of the real machine needs its own treatment:
+//!
+//! | source | treatment | module |
+//! |---|---|---|
+//! | system calls | seccomp stops the thread, and the tracer answers | `filter`, `calls` |
+//! | the clock, which needs no call | a replacement of the vDSO reads a page that the tracer writes | `vdso` |
+//! | instructions that read the processor | they trap, and get fixed or simulated values | `instructions` |
+//! | further processes | each is a real child of the tracer; parents and groups exist only in the simulation | `fork`, `exec` |
+//! | signals | the simulation decides when one is delivered | `signals`, `masks` |
+//! | a loop that waits without a call | it is put to sleep once a round changes nothing | `spinning` |
+//!
+//! It leaves out the following:
+//!
+//! - No thread is preempted between two calls, so a data race there is not found.
+//! - Computing takes no simulated time, and a timer of processor time never expires.
+//! - A process cannot be stopped by a signal, and has no namespaces or mounts. Such a call is refused by its name.
 
 #![expect(non_upper_case_globals, reason = "libc's names of the numbers")]
 

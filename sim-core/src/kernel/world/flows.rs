@@ -3,6 +3,9 @@
 //! A burst is a part of one message. It begins when the window has room, takes its share of the uplink, and then meets
 //! the link. If a segment of it is lost, the connection pauses until it has noticed that, and goes on from this segment.
 //! A cut is the loss of all segments, so it gives the retransmissions of a [stall](super::stalls).
+//!
+//! A connection has at most one burst on its way to the link, and releases whole messages in the order in which they were
+//! written. `queued` counts the bytes of all that wait, and `offset` stays within the first.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -208,6 +211,7 @@ impl World<'_> {
     }
 
     fn wait(&mut self, number: u32, until: Time) {
+        assert!(until >= self.now, "a connection waits for the future");
         self.flow(number).state = State::Waiting(until);
         self.later(until, Occurrence::Flow { number });
     }
@@ -240,6 +244,7 @@ impl World<'_> {
 
     fn begin_burst(&mut self, number: u32, message: u64) {
         let Flow { from, to, offset, steady, .. } = *self.flow(number);
+        assert!(offset < message, "a message that is through has left its connection");
         let (left, now) = (message - offset, self.now);
         let path = self.network.path_with(steady, from, to, now);
 
@@ -273,6 +278,7 @@ impl World<'_> {
             }
         }
 
+        assert!((1..=left).contains(&bytes), "a burst is a part of one message");
         through = through.max(self.pass_interfaces(from, to, on_wire(offset, bytes)));
         self.flow(number).pace = pace;
         self.flow(number).state = State::Sending(bytes, through);
@@ -339,6 +345,11 @@ impl World<'_> {
 
         if let Some(written) = flow.written.pop_front_if(|it| u64::from(it.bytes) == flow.offset) {
             flow.queued -= std::mem::take(&mut flow.offset);
+            assert_eq!(
+                flow.queued == 0,
+                flow.written.is_empty(),
+                "each waiting byte is counted once"
+            );
             self.protocol.messages().unsent().queue(from, Some(to)).departs(written.ready, now);
             self.show_unsent(number);
             if let Some(op) = self.request_in(written.parcel) {

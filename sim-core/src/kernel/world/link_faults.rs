@@ -302,6 +302,12 @@ mod tests {
         }
     }
 
+    /// The tests have moved the clock past the events with which a run begins.
+    fn play(world: &mut World<'_>) {
+        world.now = Time::ZERO;
+        world.play();
+    }
+
     /// When which message arrived at n1.
     fn arrivals(world: &World<'_>) -> Vec<(Time, String)> {
         let steps = world.recording.trace.steps.iter();
@@ -332,7 +338,7 @@ mod tests {
         world.now = at(20);
         assert!(world.lift(0) && world.held.is_empty());
         assert!(!world.lift(0), "it was lifted twice");
-        world.play();
+        play(&mut world);
         assert_eq!(arrivals(&world), numbers(0, MESSAGES, at(20)));
         assert_eq!(world.nemesis.active_faults[0].record.changed, 10);
         assert_eq!(world.ledger.counts.clogged, 10);
@@ -346,7 +352,7 @@ mod tests {
         send_some(&mut world);
         // The last was sent at 9 ms and takes 1 ms.
         assert!(world.lift(0));
-        world.play();
+        play(&mut world);
         let (last, others) = (at(10), numbers(0, 9, at(9)));
         assert_eq!(arrivals(&world), [others, numbers(9, 10, last)].concat());
     }
@@ -360,7 +366,7 @@ mod tests {
         send_some(&mut world);
         (world.now, world.event) = (at(20), 9);
         assert!(world.lift(0));
-        world.play();
+        play(&mut world);
         let steps = world.recording.trace.steps.iter();
         let heard: Vec<_> = steps.filter(|step| step.kind == StepKind::Deliver).collect();
         assert_eq!(heard.len(), 10);
@@ -380,7 +386,7 @@ mod tests {
         assert_eq!(world.held.len(), 10, "the second clog holds messages of this kind");
         world.now = at(30);
         assert!(world.lift(1));
-        world.play();
+        play(&mut world);
         assert_eq!(arrivals(&world), numbers(0, MESSAGES, at(30)));
         let changed = |active: usize| world.nemesis.active_faults[active].record.changed;
         assert_eq!((changed(0), changed(1)), (10, 10));
@@ -392,8 +398,7 @@ mod tests {
         let mut world = struck(&quiet, 1);
         world.network.set_in(clog(0, Kinds::ALL));
         send_some(&mut world);
-        world.now = Time::ZERO;
-        world.play();
+        play(&mut world);
         assert_eq!(arrivals(&world), []);
         let ending = world.end(false);
         let run = world.conclude(ending, None).outcome;
@@ -445,7 +450,7 @@ mod tests {
         assert_eq!((counts.corrupted, counts.rejected, counts.messages), (11, 1, 11));
         assert!(world.safety_exceeded);
         world.lift(0);
-        world.play();
+        play(&mut world);
         let heard = arrivals(&world);
         assert_eq!(heard.len(), 10);
         let lie = |number: &String| number.parse::<u32>().is_ok_and(|number| number >= 1_000_000);
@@ -462,8 +467,7 @@ mod tests {
             send_some(&mut world);
             world.network.cut(Cut { strike: 0, parts: Parts::groups(vec![0, 1, 1]) });
             world.send(InstanceId(0), NodeId(1), 16, MessageId::new(MESSAGES, 0));
-            world.now = Time::ZERO;
-            world.play();
+            play(&mut world);
             assert_eq!(arrivals(&world).len(), arrive, "{in_flight:?}");
             let counts = world.ledger.counts;
             assert_eq!(counts.cut, 11 - arrive as u64, "what is sent into a cut is lost");

@@ -76,7 +76,9 @@ impl Scheduler {
     }
 
     pub(super) fn add(&self, slot: Arc<Slot>) {
-        lock(&self.slots).push(slot);
+        let mut slots = lock(&self.slots);
+        assert!(slots.iter().all(|it| !Arc::ptr_eq(it, &slot)), "a thread is scheduled once");
+        slots.push(slot);
     }
 
     pub(super) fn find(&self, real_id: u64) -> Option<Arc<Slot>> {

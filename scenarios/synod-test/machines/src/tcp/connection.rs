@@ -245,6 +245,7 @@ impl Connection {
     }
 
     const fn acknowledgement(&mut self) -> Body {
+        assert!(self.bytes_announced <= self.bytes_read, "what was read stays read");
         self.bytes_announced = self.bytes_read;
         Body::Ack(self.expected)
     }

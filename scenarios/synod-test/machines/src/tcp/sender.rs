@@ -136,6 +136,8 @@ impl Sender {
 
     pub(super) fn push(&mut self, part: Part) {
         let offset = self.offset;
+        let end = self.parts.back().map_or(offset, |(start, last)| start + last.bytes().len());
+        assert_eq!(end, offset, "the parts of a stream have no gap");
         self.offset += part.bytes().len();
         self.parts.push_back((offset, part));
     }
@@ -143,6 +145,7 @@ impl Sender {
     /// Returns whether that was news.
     pub(super) fn acknowledge(&mut self, next: u64) -> bool {
         let count = next.saturating_sub(self.acknowledged) as usize;
+        assert!(count <= self.sent, "only a part that was sent is acknowledged");
         self.parts.drain(..count);
         self.acknowledged += count as u64;
         self.sent -= count;
