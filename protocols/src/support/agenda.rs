@@ -32,6 +32,11 @@ impl<Timer: Copy, Task> Agenda<Timer, Task> {
         self.tasks.insert((due, self.added), task);
     }
 
+    /// The task for which the timer is set.
+    pub(crate) fn first(&self) -> Option<&Task> {
+        self.tasks.values().next()
+    }
+
     /// Returns a task that is due. When the timer fires, call this until it returns `None`, which sets the timer again.
     pub(crate) fn pop<P: Protocol<Timer = Timer>>(
         &mut self,

@@ -8,11 +8,12 @@ use std::fmt::{self, Debug};
 use serde_json::{Value, json};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::edition::Edition;
+use sim_core::extras::Extras;
 use sim_core::id::{ClientId, Cluster, Incarnation, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    Assumptions, ConfigError, Context, Contract, DiskMark, Premises, Protocol, Stored,
+    Assumptions, ConfigError, Context, Contract, Description, DiskMark, Premises, Protocol, Stored,
 };
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
@@ -601,12 +602,16 @@ impl<W: Workload> Protocol for Node<W> {
         }
     }
 
-    fn premises(config: &Config) -> Premises {
-        Premises { no_restarts: !config.disk, ..Premises::default() }
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.errors(cluster)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.premises = Premises { no_restarts: !config.disk, ..Premises::default() };
+
+        description
     }
 
     fn boot(stored: &[Stored<Record>], ctx: &mut Context<'_, Self>) -> Self {

@@ -243,3 +243,27 @@ fn pings_histograms_and_markdown_stand_for_delays() {
         assert!(document.to_string().contains("\"32ms\""), "{document}");
     }
 }
+
+#[test]
+fn signals_and_shared_timers_have_their_own_names() {
+    let desk = Desk::new("signal-names");
+    let run = |kind: &str| {
+        let fault = format!(
+            "{{ kind = \"loss\", probability = \"100%\", messages = [\"{kind}\"], at = \"1s\", for = \"40s\" }}"
+        );
+        desk.put("it.toml", format!("protocol = \"cassandra\"\nnodes = 3\nrate = \"5/s\"\nduration = \"50s\"\nfault = [{fault}]"));
+        desk.synod(&["trace", "it.toml", "--kind", "lose"]).exits(0).out
+    };
+    assert!(run("gossip").lines().count() > 100);
+    assert!(run("summary").lines().count() < 10);
+
+    for (words, shared, purpose) in [
+        ("cassandra nodes=3 rate=5/s", "Handoff", "Deadline("),
+        ("cometbft rate=2/s", "Pause", "Flush("),
+        ("memberlist nodes=3", "Unreached(0)", "Gossip"),
+    ] {
+        let timers =
+            desk.says(&format!("trace {words} --seed 1 --kind timer --to 3s"), 0, purpose).out;
+        assert!(!timers.contains(shared), "{timers}");
+    }
+}

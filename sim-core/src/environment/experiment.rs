@@ -56,7 +56,7 @@ impl<P: Protocol> Experiment<P> {
             extras,
             cluster: setup.cluster(),
             regions: &setup.network.regions,
-            changes_members: P::leaves_on_stop(extras)
+            changes_members: P::describe(config, extras).leaves_on_stop
                 || setup.faults.iter().any(|spec| matches!(spec.fault, Fault::Members { .. })),
             load,
             given: &given::<P::Problem>(load, workload),

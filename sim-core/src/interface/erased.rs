@@ -234,6 +234,8 @@ pub(crate) struct Facts {
     /// The kinds of message and of record.
     pub(crate) messages: &'static [&'static str],
     pub(crate) records: &'static [&'static str],
+    /// From which kind of message on fingerprints have which other.
+    pub(crate) split_kinds: [usize; 2],
     pub(crate) clients_on_network: bool,
     pub(crate) marks: &'static [CoverageMark],
     pub(crate) metrics: &'static [Metric],
@@ -465,6 +467,8 @@ pub(crate) trait ErasedProtocol {
 
     fn messages(&mut self) -> &mut dyn ErasedMessages;
     fn application(&mut self) -> &mut dyn ErasedApplication;
+    /// The task that is due, if this timer serves several.
+    fn timer_purpose(&self, instance: InstanceId, timer: TimerId) -> Option<String>;
     /// The words are left out, and empty, where only the digest is needed: a text can be long.
     fn describe(&self, subject: Subject, in_words: bool) -> Described;
 }

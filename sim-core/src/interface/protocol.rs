@@ -6,6 +6,7 @@
 //! something waits until that is durable.
 
 mod context;
+mod description;
 pub mod audit;
 
 use std::collections::BTreeMap;
@@ -36,6 +37,7 @@ use crate::values::time::Duration;
 use self::audit::{RestartCheck, StepCheck};
 pub use self::context::Context;
 pub(crate) use self::context::Stores;
+pub use self::description::{Description, TimerPurpose};
 pub use crate::interface::message::{DiskMark, Stored};
 pub use crate::interface::premises::Premises;
 pub use crate::interface::quorum_group::QuorumGroup;
@@ -55,6 +57,17 @@ pub type History<P> = Vec<Entry<Request<P>, Indication<P>>>;
 pub type Fetched<P> = fn(&P, NodeId, &<P as Protocol>::Message) -> Vec<<P as Protocol>::Message>;
 
 /// A protocol, as the state machine of one node.
+///
+/// An author names the six types and writes six functions. Everything else has a default.
+///
+/// | function | what it does |
+/// |---|---|
+/// | [`boot`](Self::boot) | builds the state from the records on the disk |
+/// | [`on_request`](Self::on_request), [`on_message`](Self::on_message), [`on_timer`](Self::on_timer) | handle one input each |
+/// | [`contract`](Self::contract) | says which properties hold, and under which faults |
+/// | [`monitor`](Self::monitor) | checks the protocol's own invariants, or is [`NoInvariants`](crate::checker::NoInvariants) |
+///
+/// Look at [`describe`](Self::describe) next, if the guarantees assume anything of clocks or links.
 ///
 /// The state needs neither `Clone` nor `Hash`; see [`Protocol::state_digest`].
 pub trait Protocol: Sized + Debug + Send + 'static {
@@ -119,12 +132,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// [`NO_LOST_WRITE`](crate::durability::NO_LOST_WRITE) and counts the lost writes.
     const HAS_WRITE: Option<fn(&Self, OpId) -> bool> = None;
 
-    /// Returns whether clients reach both sides of a partition that does not cut their region off. Otherwise they stay
-    /// with the larger side. A scenario's [`client_placement`](crate::placement::Placement) overrides it.
-    fn clients_reach_both_sides(_config: &Self::Config) -> bool {
-        false
-    }
-
     /// Whether a scenario can give its nodes a start-up time and connections, with the keys of
     /// [`Process`](crate::process::Process).
     const HAS_PROCESSES: bool = false;
@@ -136,18 +143,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// Whether such a machine carries out `disk-full` and `disk-fail` itself. Otherwise they crash it.
     fn returns_disk_errors(_config: &Self::Config) -> bool {
         Self::IS_MACHINE
-    }
-
-    /// Returns whether a client sends to each node over a TCP connection. What it sends to a node that is cut off or
-    /// has crashed then waits for a retransmission, until it [hangs up](Context::hang_up).
-    fn clients_keep_connections(_config: &Self::Config, _extras: &Extras) -> bool {
-        false
-    }
-
-    /// Returns whether a node that is stopped leaves the cluster, and joins it again when it restarts. All nodes learn
-    /// of both as of an operator's wish.
-    fn leaves_on_stop(_extras: &Extras) -> bool {
-        false
     }
 
     /// Whether an operator can change the members of the cluster; see
@@ -168,11 +163,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
 
     /// Whether the leader changes with every block. The time to the next leader is then no failover time.
     const ROTATES_LEADER: bool = false;
-
-    /// Says what is charged as a signature, for the answer of a benchmark: "a certificate is one signature".
-    fn signing(_config: &Self::Config) -> Option<&'static str> {
-        None
-    }
 
     /// Counts the commands of a log, or the values of a store, that a message carries. Each adds the workload's
     /// `payload` to [`Message::bytes`].
@@ -200,6 +190,10 @@ pub trait Protocol: Sized + Debug + Send + 'static {
 
     /// Returns the guaranteed properties and their assumptions.
     fn contract(config: &Self::Config, cluster: Cluster) -> Contract;
+    /// Returns what else the simulator should know of this configuration. Most protocols keep the default.
+    fn describe(_config: &Self::Config, _extras: &Extras) -> Description<Self> {
+        Description::default()
+    }
     /// Returns the contract for a workload, where requests ask for other guarantees than the
     /// configuration gives; `given` are the requests that a scenario lists.
     fn contract_for(
@@ -247,31 +241,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
         None
     }
 
-    /// Returns how long a node waits for a silent peer, where no setting is that time. The derived liveness timeout
-    /// allows for it.
-    fn implied_timeout(_config: &Self::Config) -> Option<crate::values::time::Duration> {
-        None
-    }
-
-    /// The same, where it depends on additional keys.
-    fn implied_timeout_with(config: &Self::Config, _extras: &Extras) -> Option<Duration> {
-        Self::implied_timeout(config)
-    }
-
-    /// Returns how it paces leaders that follow each other in a fixed order. The derived liveness timeout allows for it.
-    fn pacing(_config: &Self::Config, _extras: &Extras) -> Option<Pacing> {
-        None
-    }
-
-    /// Returns how far the wall clocks may stay apart if requests are to be answered, where messages expire by them.
-    fn clock_offset_for_liveness(_config: &Self::Config, _extras: &Extras) -> Option<Duration> {
-        None
-    }
-
-    /// Returns what the guarantees assume of clocks and requests, beside the contract.
-    fn premises(_config: &Self::Config) -> Premises {
-        Premises::default()
-    }
     /// Returns the errors of this configuration for this cluster, each with the key in question.
     #[expect(deprecated, reason = "authors may have written the old method")]
     fn config_errors(config: &Self::Config, cluster: Cluster) -> Vec<ConfigError> {
@@ -290,10 +259,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
         let mut errors = Self::config_errors(config, cluster);
         errors.extend(Self::extra_errors(config, extras));
         errors
-    }
-    /// Returns whether the fault `deploy` stops nodes gracefully. Otherwise they crash.
-    fn deploys_gracefully(_config: &Self::Config) -> bool {
-        false
     }
     /// Returns the error of a workload that this configuration does not support, as a key of
     /// `[workload]` and the reason; such a scenario is not run.
@@ -369,6 +334,48 @@ pub trait Protocol: Sized + Debug + Send + 'static {
 
     /// Returns the monitor of the protocol's invariants, for one run.
     fn monitor(config: &Self::Config, cluster: Cluster) -> Self::Monitor;
+
+    /// An older way to give [`Description::premises`].
+    fn premises(config: &Self::Config) -> Premises {
+        Description::<Self>::without_extras(config).premises
+    }
+    /// An older way to give [`Description::implied_timeout`].
+    fn implied_timeout(config: &Self::Config) -> Option<Duration> {
+        Description::<Self>::without_extras(config).implied_timeout
+    }
+    /// An older way to give [`Description::implied_timeout`].
+    fn implied_timeout_with(config: &Self::Config, extras: &Extras) -> Option<Duration> {
+        let plain = Description::<Self>::without_extras(config).implied_timeout;
+        description::overridden(
+            Self::implied_timeout(config),
+            plain,
+            Self::describe(config, extras).implied_timeout,
+        )
+    }
+    /// An older way to give [`Description::pacing`].
+    fn pacing(config: &Self::Config, extras: &Extras) -> Option<Pacing> {
+        Self::describe(config, extras).pacing
+    }
+    /// An older way to give [`Description::clock_offset_for_liveness`].
+    fn clock_offset_for_liveness(config: &Self::Config, extras: &Extras) -> Option<Duration> {
+        Self::describe(config, extras).clock_offset_for_liveness
+    }
+    /// An older way to give [`Description::signing`].
+    fn signing(config: &Self::Config) -> Option<&'static str> {
+        Description::<Self>::without_extras(config).signing
+    }
+    /// An older way to give [`Description::clients_keep_connections`].
+    fn clients_keep_connections(config: &Self::Config, extras: &Extras) -> bool {
+        Self::describe(config, extras).clients_keep_connections
+    }
+    /// An older way to give [`Description::clients_reach_both_sides`].
+    fn clients_reach_both_sides(config: &Self::Config) -> bool {
+        Description::<Self>::without_extras(config).clients_reach_both_sides
+    }
+    /// An older way to give [`Description::deploys_gracefully`].
+    fn deploys_gracefully(config: &Self::Config) -> bool {
+        Description::<Self>::without_extras(config).deploys_gracefully
+    }
 
     /// The old name of [`config_errors`](Self::config_errors).
     #[doc(hidden)]

@@ -15,12 +15,14 @@ use crate::environment::fault::{Fault, FaultSpec};
 use crate::environment::setup::{Checkers, Setup};
 use crate::interface::application::{Clients, ProblemApplication};
 use crate::interface::erased::Audited;
+use crate::interface::erased::TimerId;
 use crate::interface::erased::{
     Action, Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Input,
     MadeStep, MessageId, RecordId, Subject,
 };
 use crate::interface::message::{Message as _, Record as _, Stored};
 use crate::interface::problem::{Answer, Problem, Promise};
+use crate::interface::protocol::Description;
 use crate::interface::protocol::audit::{Answered, RestartCheck, StepCheck};
 use crate::interface::protocol::{Context, Contract, Protocol, Stores};
 use crate::interface::quorum_group::QuorumGroup;
@@ -246,23 +248,27 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
 
 impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
     fn facts(&self, extras: &Extras) -> Facts {
+        let description = Description::<P>::of(&self.config, extras);
         Facts {
             messages: P::Message::KINDS,
             records: P::Record::KINDS,
+            split_kinds: description.split_kinds.map_or([usize::MAX, 0], |names| {
+                names.map(|name| crate::interface::message::index_of(name, P::Message::KINDS))
+            }),
             clients_on_network: P::CLIENTS_ON_NETWORK,
             marks: P::MARKS,
             metrics: P::Problem::METRICS,
             properties: P::Problem::PROPERTIES,
             detects_disk_loss: P::DETECTS_DISK_LOSS,
-            deploys_gracefully: P::deploys_gracefully(&self.config),
+            deploys_gracefully: description.deploys_gracefully,
             is_machine: P::IS_MACHINE,
             returns_disk_errors: P::returns_disk_errors(&self.config),
-            clients_keep_connections: P::clients_keep_connections(&self.config, extras),
-            leaves_on_stop: P::leaves_on_stop(extras),
+            clients_keep_connections: description.clients_keep_connections,
+            leaves_on_stop: description.leaves_on_stop,
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),
             span: P::Problem::SPAN,
-            premises: P::premises(&self.config),
-            clock_offset_for_liveness: P::clock_offset_for_liveness(&self.config, extras),
+            premises: description.premises,
+            clock_offset_for_liveness: description.clock_offset_for_liveness,
             is_service: P::Problem::ABOUT.is_service,
             refusal_is_result: P::Problem::REFUSAL_IS_RESULT,
             has_agents: P::Problem::HAS_AGENTS,
@@ -273,7 +279,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             needs_true_time: P::NEEDS_TRUE_TIME,
             knows_writes: P::HAS_WRITE.is_some(),
             fetches: P::FETCHED.is_some(),
-            clients_reach_both_sides: P::clients_reach_both_sides(&self.config),
+            clients_reach_both_sides: description.clients_reach_both_sides,
         }
     }
 
@@ -507,6 +513,11 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
 
     fn describe_state(&self, instance: InstanceId) -> Option<String> {
         Some(words(true, self.state(instance)?))
+    }
+
+    fn timer_purpose(&self, instance: InstanceId, timer: TimerId) -> Option<String> {
+        let purpose = P::describe(&self.config, &Extras::LATEST).timer_purpose?;
+        purpose(self.state(instance)?, self.stores.timers.name(timer))
     }
 
     fn describe(&self, subject: Subject, in_words: bool) -> Described {

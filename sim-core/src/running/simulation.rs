@@ -23,6 +23,7 @@ use crate::interface::pacing::Pacing;
 use crate::interface::placement::Placement;
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::process::Process;
+use crate::interface::protocol::Description;
 use crate::interface::protocol::{Contract, History, Mutant, Premises, Preset, Protocol};
 use crate::interface::rising::RisingNumber;
 use crate::interface::workload::{GivenOperation, Pace, Workload};
@@ -127,7 +128,7 @@ pub trait Simulation: Send + Sync {
     fn has_fixed_tolerance(&self) -> bool {
         true
     }
-    /// Returns [how the protocol paces its leaders](Protocol::pacing).
+    /// Returns [how the protocol paces its leaders](Description::pacing).
     fn pacing(&self) -> Option<Pacing> {
         None
     }
@@ -135,7 +136,7 @@ pub trait Simulation: Send + Sync {
     fn message_kinds(&self) -> Option<&'static [&'static str]> {
         None
     }
-    /// Returns [what is charged as a signature](Protocol::signing).
+    /// Returns [what is charged as a signature](Description::signing).
     fn signing(&self) -> Option<&'static str> {
         None
     }
@@ -150,7 +151,7 @@ pub trait Simulation: Send + Sync {
     fn quorum_size(&self) -> Option<u32> {
         None
     }
-    /// Returns the [timeout that follows from the settings](Protocol::implied_timeout).
+    /// Returns the [timeout that follows from the settings](Description::implied_timeout).
     fn implied_timeout(&self) -> Option<Duration> {
         None
     }
@@ -492,11 +493,11 @@ macro_rules! simulate {
         }
 
         fn implied_timeout(&self) -> Option<Duration> {
-            P::implied_timeout_with(&self.experiment().config, &self.extras())
+            Description::<P>::of(&self.experiment().config, &self.extras()).implied_timeout
         }
 
         fn pacing(&self) -> Option<Pacing> {
-            P::pacing(&self.experiment().config, &self.extras())
+            Description::<P>::of(&self.experiment().config, &self.extras()).pacing
         }
 
         fn message_kinds(&self) -> Option<&'static [&'static str]> {
@@ -504,7 +505,7 @@ macro_rules! simulate {
         }
 
         fn signing(&self) -> Option<&'static str> {
-            P::signing(&self.experiment().config)
+            Description::<P>::of(&self.experiment().config, &self.extras()).signing
         }
 
         fn hands_over(&self) -> bool {
@@ -516,7 +517,7 @@ macro_rules! simulate {
         }
 
         fn premises(&self) -> Premises {
-            P::premises(&self.experiment().config)
+            Description::<P>::of(&self.experiment().config, &self.extras()).premises
         }
 
         fn controller(&self) -> Option<NodeId> {

@@ -36,11 +36,12 @@ pub use monitor::{DECISION_CARRIES_OVER, Invariants, ONE_WORD, PROPOSAL_AGREEMEN
 use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    Assumptions, ConfigError, Context, Contract, Mutant, Premises, Protocol, Stored,
+    Assumptions, ConfigError, Context, Contract, Description, Mutant, Premises, Protocol, Stored,
 };
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rising::{Readings, RisingNumber, Scope};
@@ -139,13 +140,17 @@ impl Protocol for BenOr {
         }
     }
 
-    fn premises(config: &Config) -> Premises {
-        let reliable = config.retransmit.is_zero();
-        Premises { all_asked: true, reliable, ..Premises::default() }
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        let reliable = config.retransmit.is_zero();
+        description.premises = Premises { all_asked: true, reliable, ..Premises::default() };
+
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_, Self>) -> Self {

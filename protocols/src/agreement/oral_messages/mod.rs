@@ -31,10 +31,11 @@ pub use message::{Message, Path};
 pub use monitor::{FAITHFUL_RELAYS, Invariants, WELL_FORMED_PATHS};
 
 use sim_core::digest::Digest;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    Assumptions, ConfigError, Context, Contract, Mutant, Premises, Protocol, Stored,
+    Assumptions, ConfigError, Context, Contract, Description, Mutant, Premises, Protocol, Stored,
 };
 
 use crate::agreement::generals::{General, Timer};
@@ -102,13 +103,17 @@ impl Protocol for OralMessages {
         }
     }
 
-    /// Orders have to be there when the first round begins; what comes later is not said any more.
-    fn premises(config: &Config) -> Premises {
-        Premises::in_rounds(config.round)
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        // Orders have to be there when the first round begins; what comes later is not said any more.
+        description.premises = Premises::in_rounds(config.round);
+
+        description
     }
 
     fn boot(_disk: &[Stored<()>], ctx: &mut Context<'_, Self>) -> Self {

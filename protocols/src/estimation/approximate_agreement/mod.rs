@@ -22,11 +22,12 @@ pub use monitor::{CONTRACTION, Invariants, ROUND_HULL};
 
 use sim_core::audit::RestartCheck;
 use sim_core::digest::Digest;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    Assumptions, ConfigError, Context, Contract, Mutant, Premises, Protocol, Stored,
+    Assumptions, ConfigError, Context, Contract, Description, Mutant, Premises, Protocol, Stored,
 };
 
 use crate::algorithms::opinion::Timing;
@@ -94,16 +95,23 @@ impl Protocol for ApproximateAgreement {
         contract
     }
 
-    fn premises(config: &Config) -> Premises {
-        let is_synchronous = config.timing == Timing::Synchronous;
-        if is_synchronous {
-            return Premises::in_rounds(config.round);
-        }
-        Premises { all_asked: true, reliable: config.retransmit.is_zero(), ..Premises::default() }
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.premises = match config.timing {
+            Timing::Synchronous => Premises::in_rounds(config.round),
+            _ => Premises {
+                all_asked: true,
+                reliable: config.retransmit.is_zero(),
+                ..Premises::default()
+            },
+        };
+
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_, Self>) -> Self {

@@ -17,10 +17,13 @@ pub use config::{Config, Topology};
 use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
-use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Premises, Protocol, Stored};
+use sim_core::protocol::{
+    Assumptions, ConfigError, Context, Contract, Description, Premises, Protocol, Stored,
+};
 
 use crate::estimation::refinement::{Message, Pace, Record, Refinement, Rounds, Timer};
 use crate::problem::estimate::{Begin, Estimation, HULL, INTEGRITY, TERMINATION};
@@ -53,13 +56,17 @@ impl Protocol for DeGroot {
         }
     }
 
-    fn premises(config: &Config) -> Premises {
-        let reliable = config.retransmit.is_zero();
-        Premises { all_asked: true, reliable, ..Premises::default() }
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        let reliable = config.retransmit.is_zero();
+        description.premises = Premises { all_asked: true, reliable, ..Premises::default() };
+
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_, Self>) -> Self {

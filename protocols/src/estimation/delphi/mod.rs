@@ -23,11 +23,12 @@ pub use message::{Message, Record};
 use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    Assumptions, ConfigError, Context, Contract, Mutant, Premises, Protocol, Stored,
+    Assumptions, ConfigError, Context, Contract, Description, Mutant, Premises, Protocol, Stored,
 };
 use sim_core::protocol_event::ProtocolEvent;
 
@@ -88,13 +89,17 @@ impl Protocol for Delphi {
         }
     }
 
-    fn premises(config: &Config) -> Premises {
-        let reliable = config.retransmit.is_zero();
-        Premises { all_asked: true, reliable, ..Premises::default() }
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        let reliable = config.retransmit.is_zero();
+        description.premises = Premises { all_asked: true, reliable, ..Premises::default() };
+
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_, Self>) -> Self {

@@ -17,10 +17,13 @@ pub use message::{Message, Record};
 use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::NodeMap;
 use sim_core::problem::Promise;
-use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Protocol, Stored};
+use sim_core::protocol::{
+    Assumptions, ConfigError, Context, Contract, Description, Protocol, Stored,
+};
 use sim_core::rng::{Random as _, Ratio};
 use sim_core::time::{Duration, DurationRange};
 
@@ -88,14 +91,18 @@ impl Protocol for Heartbeat {
         Contract { promise: Promise(promise), safety, liveness: Assumptions::CRASH_RECOVERY }
     }
 
-    fn implied_timeout(config: &Config) -> Option<Duration> {
-        let (mean, deviation) = Arrivals::default().estimate(config.period);
-        let silence = Threshold::of(config).silence(mean, deviation);
-        (config.detector == Detector::Accrual).then_some(silence)
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        let (mean, deviation) = Arrivals::default().estimate(config.period);
+        let silence = Threshold::of(config).silence(mean, deviation);
+        description.implied_timeout = (config.detector == Detector::Accrual).then_some(silence);
+
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_, Self>) -> Self {

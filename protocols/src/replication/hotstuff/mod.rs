@@ -19,9 +19,10 @@ use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
-use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
-use sim_core::protocol::{self, Assumptions, ConfigError, Contract, Mutant, Protocol, Stored};
+use sim_core::protocol::{
+    self, Assumptions, ConfigError, Contract, Description, Mutant, Protocol, Stored,
+};
 use sim_core::rising::{Readings, RisingNumber, Scope};
 use sim_core::simulation::Entry;
 
@@ -139,10 +140,6 @@ impl Protocol for HotStuff {
         Some(certificates::quorum(cluster))
     }
 
-    fn signing(_: &Config) -> Option<&'static str> {
-        Some("a certificate is one signature")
-    }
-
     fn contract(config: &Config, cluster: Cluster) -> Contract {
         let f = certificates::liars(cluster);
         let safety = Assumptions { byzantine: f, forgetful: f, ..Assumptions::CRASH_RECOVERY };
@@ -154,10 +151,6 @@ impl Protocol for HotStuff {
         }
     }
 
-    fn pacing(config: &Config, extras: &Extras) -> Option<Pacing> {
-        Some(config.pacing(extras))
-    }
-
     fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
         let mut errors = pacing::errors(extras);
         errors.extend(extras.settings::<config::Pool>().error());
@@ -166,6 +159,16 @@ impl Protocol for HotStuff {
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, extras: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.signing = Some("a certificate is one signature");
+
+        description.pacing = Some(config.pacing(extras));
+
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {

@@ -20,10 +20,9 @@ use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
-use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
-    self, Assumptions, ConfigError, Contract, Mutant, Preset, Protocol, Stored,
+    self, Assumptions, ConfigError, Contract, Description, Mutant, Preset, Protocol, Stored,
 };
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
@@ -156,10 +155,6 @@ impl Protocol for Mysticeti {
         Some(super::more_than_two_thirds(cluster))
     }
 
-    fn signing(_: &Config) -> Option<&'static str> {
-        Some("a block is one signature")
-    }
-
     fn contract(_: &Config, cluster: Cluster) -> Contract {
         let f = certificates::liars(cluster);
         let safety = Assumptions { byzantine: f, forgetful: f, ..Assumptions::CRASH_RECOVERY };
@@ -170,16 +165,22 @@ impl Protocol for Mysticeti {
         }
     }
 
-    fn pacing(config: &Config, extras: &Extras) -> Option<Pacing> {
-        Some(config.pacing(extras))
-    }
-
     fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
         pacing::errors(extras)
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, extras: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.signing = Some("a block is one signature");
+
+        description.pacing = Some(config.pacing(extras));
+
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {

@@ -10,7 +10,9 @@ use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
-use sim_core::protocol::{self, Assumptions, ConfigError, Contract, Mutant, Protocol, Stored};
+use sim_core::protocol::{
+    self, Assumptions, ConfigError, Contract, Description, Mutant, Protocol, Stored,
+};
 
 use super::OrderingProtocol;
 use super::client::{Client, Reply, ServesClients};
@@ -101,10 +103,6 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         Some(P::quorum(cluster))
     }
 
-    fn signing(_: &Config) -> Option<&'static str> {
-        Some("a certificate is one signature")
-    }
-
     fn contract(_: &Config, cluster: Cluster) -> Contract {
         let f = P::faults(cluster);
         let safety = Assumptions { byzantine: f, forgetful: f, ..Assumptions::CRASH_RECOVERY };
@@ -119,10 +117,6 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         if P::PACING.is_some_and(|own| pacing::of(own, extras).leader_views < own.leader_views) {
             contract.liveness.faulty = 0;
         }
-    }
-
-    fn pacing(config: &Config, extras: &Extras) -> Option<Pacing> {
-        Some(pacing::of(P::PACING?.with_timeout(config.view_change_timeout), extras))
     }
 
     fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
@@ -147,6 +141,17 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
             errors.add("nodes", reason, true);
         }
         errors.0
+    }
+
+    fn describe(config: &Config, extras: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.signing = Some("a certificate is one signature");
+
+        description.pacing =
+            P::PACING.map(|own| pacing::of(own.with_timeout(config.view_change_timeout), extras));
+
+        description
     }
 
     fn boot(disk: &[Stored<Record<P>>], inner: &mut protocol::Context<'_, Self>) -> Self {

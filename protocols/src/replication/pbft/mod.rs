@@ -29,10 +29,10 @@ use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, NodeId, OpId};
-use sim_core::pacing::Pacing;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    self, Assumptions, ConfigError, Contract, DiskMark, Mutant, Protocol, Request, Stored,
+    self, Assumptions, ConfigError, Contract, Description, DiskMark, Mutant, Protocol, Request,
+    Stored,
 };
 use sim_core::rising::{Readings, RisingNumber};
 
@@ -127,14 +127,6 @@ impl<M: Machine> Protocol for Pbft<M> {
         Some(certificates::quorum(cluster))
     }
 
-    fn signing(config: &Config) -> Option<&'static str> {
-        Some(if config.authentication == Authentication::Signatures {
-            "each replica verifies every vote"
-        } else {
-            "votes have MACs, which cost no time"
-        })
-    }
-
     fn contract(_: &Config, cluster: Cluster) -> Contract {
         let f = certificates::liars(cluster);
         let safety = Assumptions { byzantine: f, forgetful: f, ..Assumptions::CRASH_RECOVERY };
@@ -145,16 +137,26 @@ impl<M: Machine> Protocol for Pbft<M> {
         Contract { promise, safety, liveness: Assumptions { faulty: f, ..safety } }
     }
 
-    fn pacing(config: &Config, _: &Extras) -> Option<Pacing> {
-        Some(config.pacing())
-    }
-
     fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
         sim_core::bounds::violated(&extras.settings::<config::Pipeline>())
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.signing = Some(if config.authentication == Authentication::Signatures {
+            "each replica verifies every vote"
+        } else {
+            "votes have MACs, which cost no time"
+        });
+
+        description.pacing = Some(config.pacing());
+
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_, M>) -> Self {

@@ -29,8 +29,8 @@ use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    self, Assumptions, ClusterView, ConfigError, Contract, DiskMark, Mutant, Preset, Protocol,
-    QuorumGroup, Stored, VoterChange, Voters,
+    self, Assumptions, ClusterView, ConfigError, Contract, Description, DiskMark, Mutant, Preset,
+    Protocol, QuorumGroup, Stored, VoterChange, Voters,
 };
 use sim_core::time::Duration;
 
@@ -231,7 +231,13 @@ impl Protocol for PrimaryBackup {
         }
     }
 
-    fn implied_timeout(config: &Config) -> Option<Duration> {
+    fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
+        config.errors(replicas(cluster).n)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
         // The longest lag stands for no limit, which no run waits for.
         let lag = if config.max_lag < Duration::LONGEST { config.max_lag } else { Duration::ZERO };
         let of_client =
@@ -241,23 +247,16 @@ impl Protocol for PrimaryBackup {
         let of_retry =
             if config.has_sentinels() { config.failover_timeout() } else { Duration::ZERO };
         let longest = longest.max(config.replay_time());
-        Some(longest.max(of_retry).max(config.session.saturating_add(config.promotion)))
-    }
+        description.implied_timeout =
+            Some(longest.max(of_retry).max(config.session.saturating_add(config.promotion)));
 
-    fn clients_keep_connections(config: &Config, _: &Extras) -> bool {
-        config.client_policy().is_some()
-    }
+        description.clients_keep_connections = config.client_policy().is_some();
 
-    fn clients_reach_both_sides(config: &Config) -> bool {
-        config.clients_reach == ClientsReach::BothSides
-    }
+        description.clients_reach_both_sides = config.clients_reach == ClientsReach::BothSides;
 
-    fn deploys_gracefully(_: &Config) -> bool {
-        true
-    }
+        description.deploys_gracefully = true;
 
-    fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
-        config.errors(replicas(cluster).n)
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {

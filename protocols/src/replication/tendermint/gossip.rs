@@ -50,6 +50,14 @@ pub(super) struct Gossip {
 }
 
 impl Gossip {
+    pub(super) fn next_task(&self) -> Option<String> {
+        Some(match self.agenda.first()? {
+            Task::Write(peer, _) => format!("Write({peer})"),
+            Task::Flush(peer, _) => format!("Flush({peer})"),
+            Task::Replica(due) => format!("{due:?}"),
+        })
+    }
+
     pub(super) fn new(settings: &MoreConfig, ctx: &Context<'_>) -> Option<Self> {
         settings.gossips().then(|| Self {
             throttle: settings.flush_throttle.unwrap_or_default(),

@@ -16,8 +16,8 @@ use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
-    self, Assumptions, ClusterView, ConfigError, Contract, Mutant, Preset, Protocol, QuorumGroup,
-    Stored,
+    self, Assumptions, ClusterView, ConfigError, Contract, Description, Mutant, Preset, Protocol,
+    QuorumGroup, Stored,
 };
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
@@ -129,10 +129,6 @@ impl Protocol for Tendermint {
         Some(super::more_than_two_thirds(cluster))
     }
 
-    fn signing(_: &Config) -> Option<&'static str> {
-        Some("each replica verifies every vote")
-    }
-
     fn contract(_: &Config, cluster: Cluster) -> Contract {
         let f = certificates::liars(cluster);
         let safety = Assumptions { byzantine: f, forgetful: f, ..Assumptions::CRASH_RECOVERY };
@@ -150,13 +146,6 @@ impl Protocol for Tendermint {
     fn config_errors_with(config: &Config, cluster: Cluster, extras: &Extras) -> Vec<ConfigError> {
         let of_extras = extras.settings::<MoreConfig>().errors(cluster);
         [config.config_errors(cluster), of_extras, pacing::errors(extras)].concat()
-    }
-
-    /// Unless a scenario sets the common growth, each round adds `timeout_growth`, as in the paper. A proposer cannot keep
-    /// its turn: replicas need not agree on the round in which a height was decided, and so on who has failed.
-    fn pacing(config: &Config, extras: &Extras) -> Option<Pacing> {
-        let usual = Pacing::USUAL.with_timeout(config.view_change_timeout);
-        extras.settings::<Rules>().are_set().then(|| pacing::of(usual, extras))
     }
 
     fn refine_contract(
@@ -178,9 +167,26 @@ impl Protocol for Tendermint {
         vec![QuorumGroup::of_stakes("votes", validators.powers, quorum)]
     }
 
-    fn clients_keep_connections(_: &Config, extras: &Extras) -> bool {
+    fn describe(config: &Config, extras: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.signing = Some("each replica verifies every vote");
+
+        // Unless a scenario sets the common growth, each round adds `timeout_growth`, as in the paper. A proposer cannot keep
+        // its turn: replicas need not agree on the round in which a height was decided, and so on who has failed.
+        let usual = Pacing::USUAL.with_timeout(config.view_change_timeout);
+        description.pacing =
+            extras.settings::<Rules>().are_set().then(|| pacing::of(usual, extras));
+
         let settings = extras.settings::<MoreConfig>();
-        settings.gossips() && settings.submit == Some(Submit::One)
+        description.clients_keep_connections =
+            settings.gossips() && settings.submit == Some(Submit::One);
+
+        description.timer_purpose = Some(|node, timer| match node {
+            Self::Replica(replica) if timer == Timer::Pause => replica.next_task(),
+            _ => None,
+        });
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {

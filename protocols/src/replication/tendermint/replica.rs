@@ -625,6 +625,10 @@ impl Replica {
         self.heard.fill(0);
     }
 
+    pub(super) fn next_task(&self) -> Option<String> {
+        self.gossip.as_ref()?.next_task()
+    }
+
     pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
         self.milestones.clear();
         if let Timer::Step(step) = timer {

@@ -52,10 +52,11 @@ use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    self, Assumptions, ConfigError, Contract, Mutant, Premises, Protocol, Stored,
+    self, Assumptions, ConfigError, Contract, Description, Mutant, Premises, Protocol, Stored,
 };
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
@@ -199,12 +200,16 @@ impl Protocol for SecureMessaging {
         }
     }
 
-    fn premises(config: &Config) -> Premises {
-        Premises { clock_offset: Some(config.skew), ..Premises::default() }
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
+    }
+
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.premises = Premises { clock_offset: Some(config.skew), ..Premises::default() };
+
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {

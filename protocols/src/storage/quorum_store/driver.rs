@@ -242,6 +242,10 @@ impl Driver {
         }
     }
 
+    pub(super) fn next_task(&self) -> Option<String> {
+        self.agenda.first().map(|node| format!("CheckConnection({node})"))
+    }
+
     pub(super) fn on_timer(&mut self, ctx: &mut Context<'_>) {
         while let Some(node) = self.agenda.pop(ctx) {
             let Connection { state, due, heard, failures, .. } = self.connections[&node];

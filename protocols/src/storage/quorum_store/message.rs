@@ -6,7 +6,7 @@ use sim_core::id::{NodeId, OpId};
 use sim_core::message::{Forger, Lie};
 use sim_core::problem::Problem as _;
 
-use super::signal::Signal;
+use super::signal::{self, Kind, Signal};
 use super::version::{Siblings, Vector};
 use crate::problem::register::Register;
 use crate::problem::register::{Indication, Request};
@@ -148,10 +148,13 @@ impl sim_core::message::Message for Message {
         Self::Stored { .. } => "stored",
         Self::Read { .. } => "read",
         Self::Found { .. } => "found",
-        Self::Summary(_) => "summary",
+        Self::Summary(entries) if signal::kind(entries).is_none() => "summary",
         Self::Sync { .. } => "sync",
         Self::Coordinate { .. } => "coordinate",
         Self::Answer { .. } => "answer",
+        Self::Summary(entries) if signal::kind(entries) == Some(Kind::Gossip) => "gossip",
+        Self::Summary(entries) if signal::kind(entries) == Some(Kind::Error) => "error",
+        Self::Summary(_) => "connection",
     }
 
     fn bytes(&self) -> u32 {

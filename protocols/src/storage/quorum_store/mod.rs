@@ -44,7 +44,9 @@ use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
-use sim_core::protocol::{self, ConfigError, Contract, Mutant, Preset, Protocol, Stored};
+use sim_core::protocol::{
+    self, ConfigError, Contract, Description, Mutant, Preset, Protocol, Stored,
+};
 use sim_core::time::Duration;
 
 use crate::problem::register::{
@@ -96,6 +98,16 @@ pub enum Timer {
     Handoff,
     /// A node compares notes with another.
     AntiEntropy,
+}
+
+impl QuorumStore {
+    fn timer_purpose(&self, timer: Timer) -> Option<String> {
+        match (&self.0, timer) {
+            (Part::Replica(.., Some(server)), Timer::Handoff) => server.next_task(),
+            (Part::Client(client), Timer::Handoff) => client.driver.as_ref()?.next_task(),
+            _ => None,
+        }
+    }
 }
 
 fn more_config(ctx: &Context<'_>) -> MoreConfig {
@@ -199,24 +211,6 @@ impl Protocol for QuorumStore {
         }
     }
 
-    fn clients_keep_connections(config: &Config, extras: &Extras) -> bool {
-        extras.settings::<MoreConfig>().driver(config).is_some()
-    }
-
-    fn implied_timeout_with(config: &Config, extras: &Extras) -> Option<Duration> {
-        // Python needs up to three heartbeats to give up a silent node.
-        let periods =
-            if extras.settings::<MoreConfig>().driver(config)? == Library::Python { 3 } else { 1 };
-        Some(driver::HEARTBEAT * periods)
-    }
-
-    fn clock_offset_for_liveness(config: &Config, extras: &Extras) -> Option<Duration> {
-        let settings = extras.settings::<MoreConfig>();
-        settings.driver(config).filter(|_| config.versions == Versions::CoordinatorClock)?;
-        // The other half is for the way of the write.
-        Some(Duration::from_nanos(settings.write_timeout().as_nanos() / 2))
-    }
-
     fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
         sim_core::bounds::violated(&extras.settings::<MoreConfig>())
     }
@@ -231,6 +225,29 @@ impl Protocol for QuorumStore {
 
     fn request_error(config: &Config, request: &Request) -> Option<String> {
         request.level().and_then(|_| config.level_error(request.is_write()))
+    }
+
+    fn describe(config: &Config, extras: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.clients_keep_connections =
+            extras.settings::<MoreConfig>().driver(config).is_some();
+
+        // Python needs up to three heartbeats to give up a silent node.
+        let settings = extras.settings::<MoreConfig>();
+        description.implied_timeout = settings
+            .driver(config)
+            .map(|it| driver::HEARTBEAT * if it == Library::Python { 3 } else { 1 });
+
+        let has_timestamps =
+            settings.driver(config).is_some() && config.versions == Versions::CoordinatorClock;
+        // The other half is for the way of the write.
+        description.clock_offset_for_liveness =
+            has_timestamps.then(|| Duration::from_nanos(settings.write_timeout().as_nanos() / 2));
+
+        description.split_kinds = Some(["gossip", "summary"]);
+        description.timer_purpose = Some(Self::timer_purpose);
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {

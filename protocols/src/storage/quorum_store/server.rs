@@ -166,6 +166,14 @@ impl Server {
         }
     }
 
+    pub(super) fn next_task(&self) -> Option<String> {
+        Some(match self.agenda.first()? {
+            Task::Periodic(job) => format!("{job:?}"),
+            Task::Deadline(op, _) => format!("Deadline({op:?})"),
+            task => format!("{task:?}"),
+        })
+    }
+
     pub(super) fn on_timer(
         &mut self,
         replica: &mut Replica,

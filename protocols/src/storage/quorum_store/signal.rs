@@ -26,6 +26,24 @@ pub(super) enum Signal {
     Up(NodeId),
 }
 
+/// The kinds by which faults and tables name signals.
+#[derive(PartialEq, Eq)]
+pub(super) enum Kind {
+    Gossip,
+    Error,
+    Connection,
+}
+
+/// The kind of the signal in the entries of a summary, by the tags of [`Signal::encode`]; `None` for a true summary.
+pub(super) fn kind(entries: &[(u32, u64)]) -> Option<Kind> {
+    match u32::MAX - entries.first()?.0 {
+        0 | 1 => Some(Kind::Gossip),
+        2 | 3 => Some(Kind::Error),
+        4..=7 => Some(Kind::Connection),
+        _ => None,
+    }
+}
+
 impl Signal {
     pub(super) fn send(self, to: NodeId, ctx: &mut Context<'_>) {
         ctx.send_past_disk(to, self.encode());

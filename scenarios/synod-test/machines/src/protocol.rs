@@ -13,11 +13,14 @@ use std::error::Error;
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::{CoverageMark, MarkCondition};
 use sim_core::digest::Digest;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::machine::MachineEvent;
 use sim_core::machine::words::{LOSES, RESETS};
 use sim_core::problem::Promise;
-use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, DiskMark, Protocol, Stored};
+use sim_core::protocol::{
+    Assumptions, ConfigError, Context, Contract, Description, DiskMark, Protocol, Stored,
+};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
@@ -317,8 +320,12 @@ impl Protocol for Hosted {
         !config.is_of_old_case()
     }
 
-    fn deploys_gracefully(config: &Config) -> bool {
-        config.deploy_stops == Some(true)
+    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+
+        description.deploys_gracefully = config.deploy_stops == Some(true);
+
+        description
     }
 
     fn boot(stored: &[Stored<Receipt>], ctx: &mut Context<'_, Self>) -> Self {
