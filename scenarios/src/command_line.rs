@@ -166,7 +166,7 @@ impl Line {
 }
 
 /// If a line names a saved question, and no other command than its own, the words of that question stand in its place.
-fn reopened(mut words: Vec<OsString>, definition: &clap::Command) -> Result<Vec<OsString>, Error> {
+fn reopened(words: Vec<OsString>, definition: &clap::Command) -> Result<Vec<OsString>, Error> {
     let Some((command, from)) = places::chosen_command(&words, definition) else {
         return Ok(words);
     };
@@ -175,11 +175,15 @@ fn reopened(mut words: Vec<OsString>, definition: &clap::Command) -> Result<Vec<
     let Some(question) = Question::read(file.as_ref())? else { return Ok(words) };
 
     let is_named = from > 1 && words[from - 1] == command.get_name();
-    if command.get_name() == if is_named { &question.kind } else { places::EVERYDAY } {
-        let own = question.words(file.as_ref()).into_iter().skip(is_named.into());
-        words.splice(place..=place, own.map(OsString::from));
+    if command.get_name() != if is_named { &question.kind } else { places::EVERYDAY } {
+        return Ok(words);
     }
-    Ok(words)
+    let (mut asked, own) = (words.clone(), question.words(file.as_ref()));
+    asked.splice(place..=place, own.into_iter().skip(is_named.into()).map(OsString::from));
+
+    // A flag that only a sweep has, such as `--shard`, asks for a sweep of the cases.
+    let is_sweep = !is_named && Line::parse(asked.clone(), definition).is_err();
+    Ok(if is_sweep { words } else { asked })
 }
 
 /// The scenario that the saved question in a file stands for.

@@ -85,7 +85,7 @@ fn name_kept_ballots(case: &mut Case<'_>) {
 
 /// `all` and `last` among the holders of a veto.
 fn resolve_vetoes(case: &mut Case<'_>, nodes: u32) {
-    const PATH: &str = "protocol.voters.veto";
+    const PATH: &str = key::VOTERS_VETO.path;
     let Some(veto) = at_mut(case.root, PATH) else { return };
     let first = match items(veto) {
         [only] if text_of(only) == Some("all") => 0,

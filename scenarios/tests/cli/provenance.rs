@@ -188,19 +188,15 @@ fn a_saved_review_follows_the_voters_of_its_file() {
     desk.says("reviews/kafka.toml seeds=1 --set target=n1", 0, "PASS");
     assert_eq!(targets(&desk), ["n1".to_owned()].into());
 
-    // The other way round, a review gets the cases that it lacked.
-    with_voters("1@a:9093,2@b:9093,3@c:9093");
+    // A review that is saved today has no list of cases, and so gets those of its voters.
     let review = "review reviews/server.properties layouts=east:3 failures=node seeds=1";
-    desk.says(&format!("{review} --save three.toml"), 0, "saved");
-    let (three, mut one) = (desk.text("three.toml"), String::new());
-    for line in three.lines().filter(|line| !line.contains("protocol.leading_voter")) {
-        one += &format!("{}\n", line.replace(", leading voter n", " and "));
-    }
-    desk.put("one.toml", one);
-    desk.says("one.toml", 0, "now give a vote to n0, n1 and n2,");
-    assert!(targets(&desk).is_superset(
-        &["n1 and 1, leading voter n0", "n1 and 1, leading voter n1"].map(str::to_owned).into()
-    ));
+    with_voters("1@a:9093,2@b:9093,3@c:9093");
+    desk.says(&format!("{review} --save it.toml"), 0, "saved");
+    desk.says("sweep it.toml", 0, "PASS");
+    assert!(targets(&desk).iter().any(|it| it.contains("leading voter n1")));
+    with_voters("1@a:9093");
+    desk.says("sweep it.toml", 11, "never recovers");
+    assert!(targets(&desk).iter().all(|it| !it.contains("leading voter n1")));
 }
 
 #[test]

@@ -76,3 +76,50 @@ fn a_cheaper_command_saves_nothing() {
         assert!(!cheaper.lines().next().unwrap().contains(file), "{text}");
     }
 }
+
+#[test]
+fn a_saved_comparison_of_coordinators_follows_its_team_and_has_its_table() {
+    let desk = Desk::new("saved-question").verbatim();
+    let team = |count: usize| {
+        String::from_iter(
+            (0..count).map(|it| format!("[[agent]]\nname = \"a{it}\"\ncompetence = \"80%\"\n")),
+        )
+    };
+    desk.put("team.toml", team(3));
+    std::fs::create_dir(desk.path("kept")).unwrap();
+    let first = desk
+        .says("compare decision team=team.toml seeds=2 --no-figures --save kept/q.toml", 0, "saved")
+        .out;
+
+    let text = desk.text("kept/q.toml");
+    assert!(text.len() < 200 && text.contains("\"team=../team.toml\""), "{text}");
+    for line in ["compare kept/q.toml --no-figures", "kept/q.toml --no-figures"] {
+        assert_eq!(desk.says(line, 0, "").out.replace("kept/../", ""), first);
+    }
+
+    desk.put("team.toml", team(4));
+    desk.says("kept/q.toml --no-figures", 0, "4 agents");
+    desk.says("fmt kept/q.toml", 0, "");
+    assert_eq!(desk.text("kept/q.toml"), text);
+}
+
+#[test]
+fn a_saved_review_is_a_review_and_a_test() {
+    let desk = Desk::new("saved-review").verbatim();
+    desk.says(
+        "review raft rto<9s failures=node layouts=east:3;east:5 seeds=1 --save q.toml --no-figures",
+        0,
+        "chosen east:3",
+    );
+    desk.says("q.toml --no-figures", 0, "node lost");
+    desk.says("test q.toml", 0, "PASS");
+
+    desk.put("q.toml", desk.text("q.toml").replace("rto<9s", "rto<1ms"));
+    desk.says("review q.toml --no-figures", 12, "node lost");
+    desk.says("test q.toml", 12, "FAIL");
+
+    desk.put("q.toml", "[question]\nkind = \"fuzz\"");
+    desk.says("q.toml --no-figures", 3, "\"compare\" or \"review\"");
+    desk.put("q.toml", "[question]\nkind = \"review\"\nfiles = [\"q.toml\"]");
+    desk.says("test q.toml", 3, "cannot be an input of a question");
+}

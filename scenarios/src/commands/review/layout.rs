@@ -31,7 +31,8 @@ impl Layout {
     /// The word of a review that has only this layout.
     pub(super) fn word(&self) -> String {
         let parts = self.parts.join(",");
-        if self.name == parts {
+        // The usual layouts have names that cannot be typed.
+        if self.name == parts || names::flaw(&self.name).is_some() {
             format!("layouts={parts}")
         } else {
             format!("layouts={}={parts}", self.name)
