@@ -85,7 +85,7 @@ pub fn render_charts(dir: &Path, specs: &[ChartSpec], with_usual: bool) -> Resul
 pub(crate) const NARROW: &str = "narrow";
 
 /// The place of a chart on a phone.
-fn phone() -> Frame {
+pub(crate) fn phone() -> Frame {
     Frame { size: Size { width: 388.0, ..Size::SCREEN }, ..Frame::default() }
 }
 

@@ -473,7 +473,24 @@ pub(crate) struct TraceArgs {
         conflicts_with_all = ["all", "save", "record", "node", "kind", "cause", "export", "out"]
     )]
     pub(crate) chart: Option<PathBuf>,
+    /// Make --chart draw a point for each request, by its latency and its outcome.
+    #[cfg(feature = "charts")]
+    #[arg(long, requires = "chart", conflicts_with_all = ["from", "to"])]
+    pub(crate) requests: bool,
+    /// Write a page that explains the run and can be sent, and open it in a browser.
+    #[cfg(feature = "charts")]
+    #[arg(long, conflicts_with_all = NOT_WITH_PAGE)]
+    pub(crate) open: bool,
+    /// Write that page to this file, e.g. failure.html.
+    #[cfg(feature = "charts")]
+    #[arg(long, value_name = "FILE", conflicts_with_all = NOT_WITH_PAGE)]
+    pub(crate) page: Option<PathBuf>,
 }
+
+/// The options of `trace` that choose other steps or another form than those of its page.
+#[cfg(feature = "charts")]
+const NOT_WITH_PAGE: [&str; 11] =
+    ["all", "save", "record", "chart", "from", "to", "node", "kind", "cause", "export", "out"];
 
 #[derive(Args, Debug)]
 pub(crate) struct ReplayArgs {

@@ -30,16 +30,17 @@ pub const FIRST_SCREEN: &str = "\
 Synod is a deterministic simulator for the protocols by which servers and agents
 agree. It injects faults, checks safety and liveness, and measures the cost.
 
-  Compare protocols          synod curve raft pbft hotstuff
+  Compare protocols          synod compare raft pbft loss=5%
+  Find their peak load       synod curve raft pbft hotstuff
   Prepare a design review    synod review etcd
   Try a team of agents       synod compare decision agents=5 competence=80%
   Test your agents' code     synod job -- python3 agents.py
   Test your own servers      synod init, then synod test cluster.toml
 
   Run a protocol or a file   synod raft crash=leader
-  Search for a violation     synod fuzz mine.toml
-  Show the last failure      synod trace
-  Look something up          synod list, or synod explain NAME
+  Search for a violation     synod fuzz raft
+  Explain the last failure   synod trace --open
+  Look up any word           synod explain rpo
 
 All commands: synod help --all
 Begin with:   synod raft crash=leader";
@@ -86,7 +87,8 @@ fn answer(words: Vec<OsString>) -> u8 {
         Err(error) => return tell(&error, &Terminal::new(Volume::Normal)),
     };
 
-    let mut line = Line::parse(words, &definition).unwrap_or_else(|error| error.exit());
+    let refuse = |error| commands::help::with_owners(error, &definition).exit();
+    let mut line = Line::parse(words, &definition).unwrap_or_else(refuse);
     let mut terminal = prepare(&line.invocation);
     let read = line.read_words(&mut terminal);
     if let (Err(error), Command::Test(args)) = (&read, &line.invocation.command) {

@@ -18,9 +18,16 @@ pub(super) fn html(figure: &Figure) -> Result<String, Error> {
         fs::read_to_string(path).map_err(|source| Error::Read { path: path.clone(), source })
     };
     let narrow = figure.svg.with_file_name(NARROW).join(figure.svg.file_name().unwrap_or_default());
+    let paths = [&figure.svg].into_iter().chain(narrow.exists().then_some(&narrow));
+    let svgs: Vec<String> = paths.map(read).collect::<Result<_, _>>()?;
+    Ok(of_parts([&figure.name, &figure.title, figure.question], &svgs, &read(&figure.csv)?))
+}
+
+/// The same for a chart that has no files.
+pub(super) fn of_parts([id, title, question]: [&str; 3], svgs: &[String], csv: &str) -> String {
     let mut pictures = String::new();
-    for path in [&figure.svg].into_iter().chain(narrow.exists().then_some(&narrow)) {
-        let mut svg = themed(&read(path)?);
+    for svg in svgs {
+        let mut svg = themed(svg);
         // The page has the colours once for all charts.
         if let Some((from, to)) = svg.find("<style>").zip(svg.find("</style>\n")) {
             svg.replace_range(from..to + 9, "");
@@ -28,17 +35,17 @@ pub(super) fn html(figure: &Figure) -> Result<String, Error> {
         pictures.push_str(&svg);
     }
     // The picture has its own title.
-    let question = match figure.question {
+    let question = match question {
         "" => String::new(),
         question => format!("<figcaption>{}</figcaption>\n", escaped(question)),
     };
-    let name = escaped(&figure.title);
-    Ok(format!(
+    let name = escaped(title);
+    format!(
         "<figure id=\"{}\">\n{question}<div class=\"chart\" tabindex=\"0\" role=\"group\" \
          aria-label=\"{name}\">\n{pictures}</div>\n{}</figure>\n",
-        escaped(&format!("fig-{}", figure.name)),
-        table(&read(&figure.csv)?, &name)
-    ))
+        escaped(&format!("fig-{id}")),
+        table(csv, &name)
+    )
 }
 
 /// The name of a column in words.

@@ -25,7 +25,13 @@
   const LEFT = 84, RIGHT = 12, OVERVIEW = 26, FAULTS = 34, TOP = OVERVIEW + FAULTS + 10, BOTTOM = 24;
   // More messages than this are shown by their number: nobody can follow so many lines.
   const MOST_LINES = 2500;
+  // So many messages in view get labels, although the account has none of them.
+  const MOST_LABELS = 30;
+  // The time that the view takes to play, in milliseconds, and the most lines of output that are listed.
+  const PLAY = 12000, MOST_OUTPUT = 300;
   let run, from, to, chosen = -1, lane = 0, alone = false, wanted = null;
+  // While the run is played or stepped, nothing after `now` is drawn.
+  let now = null, playing = false, axis = warp([]);
 
   async function unpack(text) {
     const letters = atob(text.trim()), bytes = new Uint8Array(letters.length);
@@ -59,44 +65,133 @@
       if (b >= 0) { about[b] = i; longest = Math.max(longest, finish[i] - begin[i]); }
     }
     run = { ...data, about, at, event, first, begin, finish, longest, count };
-    run.used = new Set(data.violations.flatMap(violation => violation.steps));
+    run.used = new Set(data.violations[0]?.steps);
+    run.numbers = new Map(data.causes.map(([message], place) => [message, place]));
     chosen = -1; lane = 0; alone = false;
     $("note").textContent = stored[place].dataset.note;
+    tell();
     violation() || whole();
+    // The fields of an event are for who asks: the account comes first.
+    run.quiet = run.causes.length > 0;
     describe();
   }
 
+  // The account of the run, and its messages as a list.
+  function tell() {
+    for (const id of ["story", "causes"]) $(id).textContent = "";
+    for (const sentence of run.story) add($("story"), "p", sentence).className = "said";
+    for (const [i, , label] of run.causes) {
+      const { from, to, fate, altered, sent, ended } = run.messages;
+      const how = fate[i] === 1 ? " – lost" : altered[i] ? " – false" : "";
+      const words = `${seconds(run.begin[i])} s ${short(from[i])} → ${short(to[i])}: ${named(label)}${how}`;
+      const button = add(add($("causes"), "li", ""), "button", words);
+      button.className = fate[i] === 1 ? "lost" : altered[i] ? "false" : "";
+      button.onclick = () => choose(ended[i] < 0 ? sent[i] : ended[i]);
+    }
+    $("caused").hidden = !run.causes.length;
+    $("output").hidden = !run.output.length;
+    $("viewer").classList.toggle("prints", run.output.length > 0);
+    $("focus").textContent = run.violations.length ? "Violation" : "Last election";
+    $("focus").hidden = !run.violations.length && !run.causes.length;
+  }
+
+  // A map from times to places, which shortens the idle times between these moments. Messages take milliseconds and
+  // timeouts seconds, so to scale all arrows would be vertical.
+  function warp(moments, longest) {
+    const times = [...new Set(moments)].sort((a, b) => a - b), places = [0];
+    for (let i = 1; i < times.length; i++) places.push(places[i - 1] + Math.min(times[i] - times[i - 1], longest));
+    const along = (inputs, outputs) => value => {
+      if (inputs.length < 2) return value;
+      const i = inputs.findIndex(input => input > value);
+      if (i <= 0) return i < 0 ? outputs.at(-1) + value - inputs.at(-1) : outputs[0] + value - inputs[0];
+      return outputs[i - 1] + (value - inputs[i - 1]) / (inputs[i] - inputs[i - 1]) * (outputs[i] - outputs[i - 1]);
+    };
+    const cuts = times.slice(1).flatMap((time, i) => time - times[i] > longest ? [(time + times[i]) / 2] : []);
+    return { times, cuts, place: along(times, times.length < 2 ? [] : places), time: along(times.length < 2 ? [] : places, times) };
+  }
+
   const width = () => canvas.clientWidth;
-  const height = () => Math.max(34, Math.min(100, 520 / run.lanes.length));
-  const x = time => LEFT + (time - from) / (to - from) * (width() - LEFT - RIGHT);
+  const height = () => Math.max(34, Math.min(100, 440 / run.lanes.length));
+  const part = time => (axis.place(time) - axis.place(from)) / (axis.place(to) - axis.place(from));
+  const timeAt = share => axis.time(axis.place(from) + share * (axis.place(to) - axis.place(from)));
+  const x = time => LEFT + part(time) * (width() - LEFT - RIGHT);
   const y = lane => TOP + (lane + .5) * height();
   const seconds = time => +(time / 1e9).toFixed(6);
 
   function view(a, b) {
     const least = 1000;
     if (b - a < least) b = a + least;
+    now = null; stop();
     from = Math.max(-run.end * .01, a);
     to = Math.min(run.end * 1.01, b);
     if (to - from < least) from = to - least;
     draw();
   }
-  const whole = () => view(-run.end * .01, run.end * 1.01);
-  const zoom = (factor, middle = (from + to) / 2) => view(middle - (middle - from) * factor, middle + (to - middle) * factor);
+  const whole = () => { axis = warp([]); view(-run.end * .01, run.end * 1.01); };
+  const zoom = (factor, middle = .5) => view(timeAt(middle - middle * factor), timeAt(middle + (1 - middle) * factor));
   const move = share => {
-    const span = to - from, start = Math.max(0, Math.min(run.end - span, from + share * span));
-    view(start, start + span);
+    const [start, end] = [timeAt(share), timeAt(1 + share)], over = Math.min(0, start) + Math.max(0, end - run.end);
+    view(start - over, end - over);
   };
 
+  // Shows the messages of the account, or else the steps that the checker used.
   function violation() {
     const [first] = run.violations;
-    if (!first) return false;
-    const times = first.steps.map(step => run.at[step]);
-    const [a, b] = times.length ? [Math.min(...times), Math.max(...times)] : [first.at, first.at];
-    const room = Math.max((b - a) * .3, run.end * .01);
-    chosen = first.steps.length ? first.steps[first.steps.length - 1] : before(first.at);
+    if (!first && !run.causes.length) return false;
+    const used = first?.steps ?? [];
+    chosen = run.last >= 0 ? run.last : used.length ? used.at(-1) : before(first.at);
     lane = Math.max(0, run.steps.lane[chosen]);
+    const times = [run.at[chosen], ...used.map(step => run.at[step])];
+    const flights = run.causes.map(([i]) => run.finish[i] - run.begin[i]).filter(Boolean).sort((a, b) => a - b);
+    for (const [i] of run.causes) times.push(run.begin[i], run.finish[i]);
+    if (!flights.length) {
+      const [a, b] = [Math.min(...times), Math.max(...times)], room = Math.max((b - a) * .3, run.end * .01);
+      axis = warp([]);
+      view(a - room, b + room);
+      return true;
+    }
+
+    const last = Math.max(...times), usual = flights[flights.length >> 1];
+    const turns = run.faults.flatMap(([a, b]) => [a, b ?? Infinity]).filter(time => time <= last);
+    axis = warp([...times, ...turns.slice(-12)], usual * 1.5);
+    const [a, b] = [axis.times[0], last], room = (axis.place(b) - axis.place(a)) * .04;
     view(a - room, b + room);
     return true;
+  }
+
+  function stop() {
+    playing = false;
+    $("play").textContent = "Play";
+  }
+  function play() {
+    if (playing) return stop();
+    playing = true;
+    $("play").textContent = "Pause";
+    const start = now === null || now >= to ? 0 : part(now), began = performance.now();
+    const frame = () => {
+      if (!playing) return;
+      const share = start + (performance.now() - began) / PLAY;
+      now = share < 1 ? timeAt(share) : null;
+      share < 1 ? requestAnimationFrame(frame) : stop();
+      draw();
+    };
+    frame();
+  }
+  // Goes to the next or the previous thing in view that the account has: a message, a fault, or a change of role.
+  function advance(direction) {
+    stop();
+    const stops = [...run.roles.map(([, time]) => time), ...run.faults.map(([time]) => time), ...[...run.used].map(i => run.at[i])];
+    for (const [i] of run.causes) stops.push(run.begin[i], run.finish[i]);
+    for (const [i] of run.output) stops.push(run.at[i]);
+    if (run.last >= 0) stops.push(run.at[run.last]);
+    const inView = stops.filter(time => time >= from && time <= to).sort((a, b) => a - b);
+    const found = direction > 0
+      ? inView.find(time => now === null || time > now) ?? null
+      : inView.findLast(time => now === null || time < now) ?? now;
+    now = found;
+    if (now !== null) [chosen, run.quiet] = [before(now), false];
+    describe();
+    draw();
   }
 
   // The last step that is not later.
@@ -109,7 +204,9 @@
     return Math.max(0, low - 1);
   }
 
-  const text = i => run.texts[run.steps.text[i]];
+  // Steps have the numbers of nodes, and people know their names.
+  const named = words => words.replace(/\bn(\d+)\b/g, (node, number) => run.names[number] ?? node);
+  const text = i => named(run.texts[run.steps.text[i]]);
   const cause = i => {
     const found = run.steps.cause[i] ? run.first(run.event[i] - run.steps.cause[i]) : -1;
     return found < 0 ? undefined : found;
@@ -135,7 +232,7 @@
   function read(words) {
     const tests = words.trim().split(/\s+/).filter(Boolean).map(word => {
       const not = word.startsWith("-"), plain = (not ? word.slice(1) : word).toLowerCase();
-      const node = plain.startsWith("node:") && run.lanes.findIndex(name => name.split(" ")[0] === plain.slice(5));
+      const node = plain.startsWith("node:") && run.names.findIndex(name => name.toLowerCase().replace("client ", "c") === plain.slice(5));
       const test = node !== false
         ? i => run.messages.from[i] === node || run.messages.to[i] === node
         : plain === "lost"
@@ -181,13 +278,13 @@
 
   function paint() {
     const wide = width(), high = TOP + run.lanes.length * height() + BOTTOM, scale = devicePixelRatio || 1;
-    [stage.dataset.from, stage.dataset.to] = [seconds(from), seconds(to)];
+    [stage.dataset.from, stage.dataset.to, stage.dataset.now] = [seconds(from), seconds(to), now === null ? "" : seconds(now)];
     canvas.style.height = high + "px";
     canvas.width = wide * scale; canvas.height = high * scale;
     pen.setTransform(scale, 0, 0, scale, 0, 0);
     const ink = colour("--synod-ink"), muted = colour("--synod-muted"), grid = colour("--synod-grid");
     const bad = colour("--bad"), blue = colour("--synod-series-1"), orange = colour("--synod-series-2");
-    const green = colour("--synod-series-3");
+    const green = colour("--synod-series-3"), purple = colour("--synod-series-4"), paper = colour("--synod-paper");
     pen.font = "12px system-ui, sans-serif"; pen.textBaseline = "middle";
     const bottom = high - BOTTOM;
 
@@ -206,22 +303,27 @@
     // Ticks of the time at round numbers.
     const step = [1, 2, 5].map(n => n * 10 ** Math.floor(Math.log10((to - from) * 50 / (wide - LEFT)))).find(n => (to - from) / n < (wide - LEFT) / 90) ??
       10 ** Math.ceil(Math.log10((to - from) * 50 / (wide - LEFT)));
-    for (let time = Math.ceil(from / step) * step; time <= to; time += step) {
+    const ticks = [], cuts = axis.cuts.filter(time => time > from && time < to);
+    if (!cuts.length) for (let time = Math.ceil(from / step) * step; time <= to; time += step) ticks.push(time);
+    else for (const time of axis.times) if (x(time) - x(ticks.at(-1) ?? -Infinity) > 80) ticks.push(time);
+    pen.fillStyle = muted; pen.textAlign = "center";
+    for (const time of ticks) {
       pen.strokeStyle = grid; pen.lineWidth = 1; line(x(time), TOP, x(time), bottom);
-      pen.fillStyle = muted; pen.textAlign = "center";
-      if (x(time) > LEFT + 20 && x(time) < wide - 34) pen.fillText(seconds(time) + " s", x(time), bottom + 12);
+      const words = (cuts.length ? +(time / 1e9).toFixed(4) : seconds(time)) + " s";
+      if (x(time) > LEFT + 20 && x(time) < wide - 34) pen.fillText(words, x(time), bottom + 15);
     }
+    for (const time of cuts) pen.fillText("//", x(time), bottom + 2);
     pen.textAlign = "left";
-    // Faults are hatched bands; the names of those at one time stand below each other.
+    const edge = now === null ? wide : x(now);
+    pen.save(); pen.beginPath(); pen.rect(0, 0, edge + 1, high); pen.clip();
+    // Faults shade the lanes of their nodes; the names of those at one time stand below each other.
     const ends = [-1e9, -1e9];
-    for (const [a, b, name] of run.faults) {
+    for (const [a, b, name, struck, lies] of run.faults) {
       const x0 = Math.max(LEFT, x(a)), x1 = Math.min(wide - RIGHT, x(b ?? run.end));
       if (x1 < LEFT || x0 > wide - RIGHT || x1 < x0) continue;
-      pen.strokeStyle = orange; pen.lineWidth = .6; pen.globalAlpha = .3;
-      for (let at = Math.ceil((x0 - bottom + TOP) / 22) * 22; at < x1; at += 22) {
-        const top = Math.max(x0, at), low = Math.min(x1, at + bottom - TOP);
-        if (low > top) line(top, TOP + top - at, low, TOP + low - at);
-      }
+      pen.fillStyle = pen.strokeStyle = lies ? purple : orange; pen.globalAlpha = struck ? .18 : .08;
+      if (!struck) pen.fillRect(x0, TOP, x1 - x0, bottom - TOP);
+      for (const node of struck ?? []) pen.fillRect(x0, y(node) - 9, x1 - x0, 18);
       pen.globalAlpha = 1; pen.lineWidth = 1.5; line(x0, TOP - 4, x0, bottom);
       const row = ends.findIndex(end => end < x0);
       if (row >= 0) {
@@ -234,51 +336,57 @@
     for (const [node, time, role, term] of run.roles) roles[node].push([role, time, term]);
     roles.forEach((parts, node) => parts.forEach(([role, time, term], i) => {
       const x0 = Math.max(LEFT, x(time)), x1 = Math.min(wide - RIGHT, x(parts[i + 1]?.[1] ?? run.end));
-      if (x1 <= x0 || role === "down") return;
+      if (x1 <= x0) return;
+      if (role !== "up" && x1 - x0 > 60) names.push([role === "down" ? role : `${role}, term ${term}`, x0 + 4, y(node) + 14]);
+      if (role === "down") return;
       pen.strokeStyle = role === "leader" ? green : role === "candidate" ? orange : muted;
       pen.lineWidth = role === "leader" ? 5 : role === "candidate" ? 3 : 1;
       line(x0, y(node), x1, y(node));
-      if (role === "leader" && x1 - x0 > 60) {
-        names.push(["leader, term " + term, x0 + 4, y(node) + 14]);
-      }
     }));
 
     const near = alone && chosen >= 0 ? cone() : null;
-    const { sent, ended, fate } = run.messages, [early, late] = range(), messages = [];
+    const { sent, ended, fate, altered } = run.messages, [early, late] = range(), messages = [];
     if (late - early > MOST_LINES) {
       // Per lane, how many arrive in each stretch of four pixels; of the lines only the lost ones.
-      const bins = Math.ceil((wide - LEFT - RIGHT) / 4), share = bins / (to - from);
+      const bins = Math.ceil((wide - LEFT - RIGHT) / 4);
       const counts = new Uint32Array(bins * run.lanes.length);
       let most = 1;
       for (let i = early; i < late; i++) {
-        const bin = (run.finish[i] - from) * share;
+        const bin = part(run.finish[i]) * bins;
         if (bin < 0 || bin >= bins || wanted && !wanted(i)) continue;
-        if (fate[i] === 1) messages.length < MOST_LINES / 2 && messages.push(i);
+        if (run.numbers.has(i)) messages.push(i);
+        else if (fate[i] === 1) messages.length < MOST_LINES / 2 && messages.push(i);
         else most = Math.max(most, ++counts[run.messages.to[i] * bins + (bin | 0)]);
       }
-      pen.fillStyle = blue; pen.globalAlpha = .55;
+      pen.fillStyle = blue; pen.globalAlpha = axis.times.length ? .12 : .55;
       counts.forEach((count, place) => {
         const size = count / most * (height() / 2 - 5);
         if (count) pen.fillRect(LEFT + place % bins * 4, y(Math.floor(place / bins)) + 4, 3, Math.max(1, size));
       });
       pen.globalAlpha = 1;
     } else for (let i = early; i < late; i++) if (run.finish[i] >= from && (!wanted || wanted(i))) messages.push(i);
+    // Beside the messages of the account, the others are faint.
+    const focus = axis.times.length > 0, labels = [];
+    messages.sort((a, b) => run.numbers.has(a) - run.numbers.has(b) || a - b);
     for (const i of messages) {
       const anchor = sent[i] < 0 ? ended[i] : sent[i], other = ended[i] < 0 ? sent[i] : ended[i];
       const is = !near || near.has(run.event[anchor]) && near.has(run.event[other]);
-      const mine = chosen >= 0 && (run.event[anchor] === run.event[chosen] || run.event[other] === run.event[chosen]);
-      const lost = fate[i] === 1;
-      pen.globalAlpha = is ? mine ? 1 : .6 : .08;
-      pen.strokeStyle = lost ? bad : blue; pen.lineWidth = mine ? 2.2 : 1; pen.setLineDash(lost ? [4, 3] : []);
+      const mine = chosen >= 0 && !run.quiet && (run.event[anchor] === run.event[chosen] || run.event[other] === run.event[chosen]);
+      const lost = fate[i] === 1, key = run.numbers.has(i), tint = lost ? bad : altered[i] ? purple : blue;
+      pen.globalAlpha = !is ? .08 : mine || key ? 1 : focus ? Math.min(.16, 30 / messages.length + .04) : .6;
+      pen.fillStyle = pen.strokeStyle = tint; pen.lineWidth = mine || key ? 2 : 1; pen.setLineDash(lost ? [4, 3] : []);
       const x0 = x(run.begin[i]), x1 = x(run.finish[i]), y0 = y(run.messages.from[i]), y1 = y(run.messages.to[i]);
       // What is lost ends on its way.
       const share = lost ? .6 : 1, xe = lost ? x0 + (x1 - x0) * share + (x1 === x0 ? 6 : 0) : x1, ye = y0 + (y1 - y0) * share;
-      line(x0, y0, xe, ye); pen.setLineDash([]);
-      if (lost) { line(xe - 3, ye - 3, xe + 3, ye + 3); line(xe - 3, ye + 3, xe + 3, ye - 3); }
-      else if (messages.length < 400) {
+      (altered[i] && !lost && messages.length < 400 || altered[i] && key ? zigzag : line)(x0, y0, xe, ye);
+      pen.setLineDash([]);
+      if (lost) { line(xe - 4, ye - 4, xe + 4, ye + 4); line(xe - 4, ye + 4, xe + 4, ye - 4); }
+      else if (key || messages.length < 400) {
         const angle = Math.atan2(ye - y0, xe - x0);
-        for (const turn of [2.7, -2.7]) line(xe, ye, xe + 6 * Math.cos(angle + turn), ye + 6 * Math.sin(angle + turn));
+        for (const turn of [2.7, -2.7]) line(xe, ye, xe + 8 * Math.cos(angle + turn), ye + 8 * Math.sin(angle + turn));
       }
+      if (!lost && x0 < edge && edge < x1) { pen.beginPath(); pen.arc(edge - 2, y0 + (y1 - y0) * (edge - x0) / (x1 - x0), 4, 0, 7); pen.fill(); }
+      if (is && (key || !focus && messages.length <= MOST_LABELS)) labels.push({ i, tint, ends: [x0, y0, xe, ye] });
     }
     pen.globalAlpha = 1;
     // Requests point down to a lane, answers up from it.
@@ -286,17 +394,28 @@
     if (last - start < 8 * MOST_LINES) for (let i = start; i <= last; i++) {
       const kind = run.steps.kind[i], node = run.steps.lane[i], x0 = x(run.at[i]);
       if (node < 0 || kind !== REQUEST && kind !== INDICATE) continue;
-      pen.globalAlpha = near && !near.has(run.event[i]) ? .1 : 1;
+      pen.globalAlpha = near && !near.has(run.event[i]) ? .1 : focus && !run.used.has(i) ? .25 : 1;
       const up = kind === REQUEST ? -1 : 1, y0 = y(node) - 4;
       pen.fillStyle = kind === REQUEST ? muted : green;
       pen.beginPath(); pen.moveTo(x0, y0); pen.lineTo(x0 - 4, y0 + up * 7); pen.lineTo(x0 + 4, y0 + up * 7); pen.fill();
     }
     pen.globalAlpha = 1;
-    for (const [name, x0, y0] of names) {
-      pen.fillStyle = colour("--synod-paper"); pen.globalAlpha = .8;
-      pen.fillRect(x0 - 2, y0 - 8, pen.measureText(name).width + 4, 16);
-      pen.globalAlpha = 1; pen.fillStyle = ink; pen.fillText(name, x0, y0);
+    for (const [i] of run.output) if (run.at[i] >= from && run.at[i] <= to) {
+      pen.fillStyle = muted; pen.fillRect(x(run.at[i]) - 2, y(run.steps.lane[i]) - 2, 4, 4);
     }
+    // Writes a text where no other one is, and returns whether there was room.
+    const taken = [];
+    const write = (words, x0, y0, tint) => {
+      const size = pen.measureText(words).width + 4;
+      const hits = ([left, top, right]) => Math.abs(top - y0) < 15 && left < x0 + size && x0 < right;
+      if (x0 < LEFT || x0 + size > wide - RIGHT || taken.some(hits)) return false;
+      taken.push([x0, y0, x0 + size]);
+      pen.fillStyle = paper; pen.globalAlpha = .85; pen.fillRect(x0 - 2, y0 - 7, size, 14);
+      pen.globalAlpha = 1; pen.fillStyle = tint; pen.fillText(words, x0, y0);
+      return true;
+    };
+    for (const [name, x0, y0] of names) write(name, x0, y0, ink);
+    stage.dataset.labels = labels.reverse().filter(it => label(it, write)).length;
     for (const i of run.used) {
       pen.strokeStyle = bad; pen.lineWidth = 2; pen.beginPath();
       pen.arc(x(run.at[i]), y(Math.max(0, run.steps.lane[i])), 8, 0, 7); pen.stroke();
@@ -304,10 +423,19 @@
     for (const { at, property } of run.violations) {
       const x0 = x(Math.min(at, run.end));
       pen.strokeStyle = bad; pen.lineWidth = 2; line(x0, TOP - 6, x0, bottom);
-      pen.fillStyle = bad; pen.textAlign = x0 > wide - 200 ? "right" : "left";
-      pen.fillText(" ✗ " + property + " violated ", x0, bottom - 8); pen.textAlign = "left";
+      const words = `✗ ${property} violated`;
+      write(words, x0 + 5, bottom - 8, bad) || write(words, x0 - pen.measureText(words).width - 6, bottom - 8, bad);
     }
-    if (chosen >= 0) {
+    pen.restore();
+    if (now !== null) {
+      pen.strokeStyle = ink; pen.lineWidth = 1.5; line(edge, TOP - 6, edge, bottom);
+      // What each node is just now stands ahead of the cursor.
+      pen.fillStyle = ink;
+      roles.forEach((parts, node) => {
+        const [role, , term] = parts.findLast(([, time]) => time <= now) ?? parts[0];
+        if (role !== "up") pen.fillText(role === "down" ? role : `${role}, term ${term}`, edge + 8, y(node));
+      });
+    } else if (chosen >= 0) {
       const x0 = x(run.at[chosen]);
       pen.strokeStyle = ink; pen.lineWidth = 1; pen.setLineDash([2, 3]); line(x0, TOP, x0, bottom); pen.setLineDash([]);
       pen.fillStyle = ink; pen.beginPath(); pen.arc(x0, y(Math.max(0, run.steps.lane[chosen])), 4.5, 0, 7); pen.fill();
@@ -319,6 +447,41 @@
       pen.fillText(name.length > 11 ? name.slice(0, 10) + "…" : name, 4, y(node));
     });
     if ($("events").open) list();
+    if (run.output.length) print();
+  }
+
+  // A lie is no straight line, so that it is told from the truth without colour.
+  function zigzag(x0, y0, x1, y1) {
+    const length = Math.hypot(x1 - x0, y1 - y0), teeth = Math.min(400, Math.floor(length / 5));
+    pen.beginPath(); pen.moveTo(x0, y0);
+    for (let i = 1; i < teeth - 1; i++) {
+      const side = (i % 2 ? 2.5 : -2.5) / length;
+      pen.lineTo(x0 + (x1 - x0) * i / teeth + (y1 - y0) * side, y0 + (y1 - y0) * i / teeth - (x1 - x0) * side);
+    }
+    pen.lineTo(x1, y1); pen.stroke();
+  }
+
+  // Writes the kind of a message on its arrow. Where that has no room, the number of its line in the list stands for it.
+  function label({ i, tint, ends: [x0, y0, x1, y1] }, write) {
+    const place = run.numbers.get(i), { fate, altered } = run.messages;
+    const kind = place === undefined ? run.texts[run.messages.text[i]].match(/"type":"(.*?)"|(\w+)/)?.slice(1).join("") ?? "" : run.causes[place][1];
+    const number = place === undefined ? "" : place + 1 + " ", how = fate[i] === 1 ? "lost " : altered[i] ? "false " : "";
+    return [number + how + kind, number.trim()].filter(Boolean).some(words => {
+      const size = pen.measureText(words).width;
+      return [.5, .35, .65, .22, .78, .12, .88].some(share =>
+        [size / 2, size + 4, -4].some(shift => write(words, x0 + (x1 - x0) * share - shift, y0 + (y1 - y0) * share, tint)));
+    });
+  }
+
+  // The lines that programs printed until the cursor or the end of the view, the last ones at the bottom.
+  function print() {
+    const lines = $("lines"), until = now ?? to, last = run.output.findLastIndex(([i]) => run.at[i] <= until);
+    const shown = `${$("run").value} ${last}`;
+    if (lines.dataset.shown === shown) return;
+    lines.dataset.shown = shown; lines.textContent = "";
+    for (const [i, words] of run.output.slice(Math.max(0, last + 1 - MOST_OUTPUT), last + 1))
+      add(add(lines, "li", ""), "button", `${(run.at[i] / 1e9).toFixed(3)} ${short(run.steps.lane[i])}: ${words}`).onclick = () => choose(i);
+    lines.scrollTop = lines.scrollHeight;
   }
 
   function add(parent, tag, content) {
@@ -328,7 +491,7 @@
     return made;
   }
   // What a step is in words, with the other end of its message.
-  const short = node => run.lanes[node]?.split(" ")[0] ?? "";
+  const short = node => run.names[node] ?? "";
   function words(i) {
     const kind = run.steps.kind[i], message = run.about[i], { from, to } = run.messages;
     if (message >= 0) {
@@ -348,12 +511,13 @@
 
   function describe() {
     detail.textContent = "";
-    for (const { property, witness, held } of run.violations.slice(0, 2)) {
+    // The account has the first.
+    for (const { property, witness, held } of run.violations.slice(run.last < 0 ? 0 : 1, 2)) {
       add(detail, "h3", "✗ " + property);
       add(detail, "p", witness);
       if (!held) add(detail, "p", "The faults were outside the fault model.");
     }
-    if (chosen < 0) { add(detail, "p", "Choose an event in the diagram, or press n."); return; }
+    if (chosen < 0 || run.quiet) { add(detail, "p", "Choose an event in the diagram or a message in the list, to see what it changed."); return; }
     const number = run.event[chosen], node = run.steps.lane[chosen];
     add(detail, "h3", `${seconds(run.at[chosen])} s, event ${number}`);
     for (let i = run.first(number); i < run.count && run.event[i] === number; i++)
@@ -377,7 +541,7 @@
     add(detail, "h3", "State of " + run.lanes[node]);
     if (event === number) for (const [name, was, is] of changed) {
       if (was === null) continue;
-      const part = add(detail, "p", name + ": ");
+      const part = add(detail, "p", name && name + ": ");
       add(part, "del", was); part.append(" → "); add(part, "ins", is);
     }
     const all = add(detail, "details", "");
@@ -390,6 +554,7 @@
     chosen = i;
     if (run.steps.lane[i] >= 0) lane = run.steps.lane[i];
     const time = run.at[i], span = to - from;
+    now = null; stop(); run.quiet = false;
     describe();
     time < from || time > to ? view(time - span / 2, time + span / 2) : draw();
   }
@@ -410,6 +575,7 @@
   }
 
   const keys = {
+    " ": play, ".": () => advance(1), ",": () => advance(-1),
     v: violation, f: whole, n: () => next(1), p: () => next(-1), "+": () => zoom(.5), "=": () => zoom(.5), "-": () => zoom(2),
     ArrowLeft: () => move(-.2), ArrowRight: () => move(.2),
     ArrowUp: () => { lane = Math.max(0, lane - 1); draw(); },
@@ -418,16 +584,18 @@
     c: () => { alone = !alone; stage.dataset.alone = alone; draw(); },
     x: () => {
       const fault = run.faults.find(([at]) => at > from + (to - from) * .51) ?? run.faults[0];
+      axis = warp([]);
       if (fault) view(fault[0] - (to - from) / 2, fault[0] + (to - from) / 2);
     },
   };
-  const press = key => { keys[key]?.(); if (key === "v") describe(); };
+  const press = key => { keys[key]?.(); if (key === "v") { run.quiet = false; describe(); } };
   stage.addEventListener("keydown", event => {
     if (event.ctrlKey || event.metaKey || event.altKey || !keys[event.key]) return;
     event.preventDefault();
     press(event.key);
   });
   document.querySelectorAll("#viewer [data-key]").forEach(button => button.onclick = () => press(button.dataset.key));
+  $("run").parentElement.hidden = stored.length < 2;
   $("run").onchange = () => show(+$("run").value);
   $("filter").oninput = () => { wanted = read($("filter").value); draw(); };
   $("events").ontoggle = () => draw();
@@ -437,7 +605,7 @@
     const box = canvas.getBoundingClientRect();
     return [event.clientX - box.left, event.clientY - box.top];
   };
-  const back = px => from + (px - LEFT) / (width() - LEFT - RIGHT) * (to - from);
+  const across = px => (px - LEFT) / (width() - LEFT - RIGHT), back = px => timeAt(across(px));
   canvas.onpointerdown = event => {
     const [px, py] = place(event);
     if (py < OVERVIEW) {
@@ -445,13 +613,13 @@
       return view(middle - span / 2, middle + span / 2);
     }
     canvas.setPointerCapture(event.pointerId);
-    grip = { px, from, to, moved: false };
+    grip = { px, from: axis.place(from), to: axis.place(to), moved: false };
   };
   canvas.onpointermove = event => {
     if (!grip) return;
     const [px] = place(event), by = (px - grip.px) / (width() - LEFT - RIGHT) * (grip.to - grip.from);
     if (Math.abs(px - grip.px) > 3) grip.moved = true;
-    if (grip.moved) view(grip.from - by, grip.to - by);
+    if (grip.moved) view(axis.time(grip.from - by), axis.time(grip.to - by));
   };
   canvas.onpointerup = event => {
     if (grip && !grip.moved) {
@@ -470,7 +638,7 @@
   canvas.addEventListener("wheel", event => {
     if (!event.ctrlKey && !event.shiftKey && event.deltaX === 0 && document.activeElement !== stage) return;
     event.preventDefault();
-    event.deltaX ? move(event.deltaX / 600) : zoom(event.deltaY > 0 ? 1.25 : .8, back(place(event)[0]));
+    event.deltaX ? move(event.deltaX / 600) : zoom(event.deltaY > 0 ? 1.25 : .8, across(place(event)[0]));
   }, { passive: false });
   new ResizeObserver(draw).observe(stage);
   show(0);

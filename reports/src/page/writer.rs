@@ -8,8 +8,8 @@ use sha2::{Digest as _, Sha256};
 
 use super::{Expected, View, escaped, figure, regions, strip, viewer};
 use crate::error::Error;
-use crate::plot::{page_colours, sentence};
-use crate::render::Figure;
+use crate::plot::{Frame, Picture, page_colours, sentence};
+use crate::render::{Figure, phone};
 use crate::row::Runs;
 
 const STYLE: &str = include_str!("style.css");
@@ -94,6 +94,12 @@ impl Writer {
         _ = writeln!(self.0, "<pre tabindex=\"0\"><code>{}</code></pre>", escaped(command));
     }
 
+    /// The text of a file to copy.
+    pub fn file(&mut self, text: &str) {
+        let lines = Vec::from_iter(text.lines().map(escaped)).join("\n");
+        _ = writeln!(self.0, "<pre tabindex=\"0\"><code>{lines}</code></pre>");
+    }
+
     /// A table with its header in the first row, and the names of the rows in the first column.
     pub fn table(&mut self, rows: &[Vec<String>]) {
         let Some((header, rows)) = rows.split_first() else { return };
@@ -147,6 +153,21 @@ impl Writer {
     /// When its files cannot be read.
     pub fn figure(&mut self, figure: &Figure) -> Result<(), Error> {
         figure::html(figure).map(|html| self.0.push_str(&html))
+    }
+
+    /// A chart that has no files, unless `draw` has nothing to show.
+    ///
+    /// # Errors
+    /// When `draw` fails.
+    pub fn picture(
+        &mut self,
+        draw: impl Fn(Frame) -> Result<Option<Picture>, Error>,
+    ) -> Result<(), Error> {
+        if let (Some(wide), Some(narrow)) = (draw(Frame::default())?, draw(phone())?) {
+            let names = [wide.name.as_str(), &wide.title, ""];
+            self.0.push_str(&figure::of_parts(names, &[wide.svg.clone(), narrow.svg], &wide.slice));
+        }
+        Ok(())
     }
 
     /// The table of regions of these runs, and their charts.

@@ -56,6 +56,7 @@ mod welfare;
 pub mod deployment;
 #[doc(hidden)]
 pub mod run;
+pub mod requests;
 pub mod sensitivity;
 pub mod summary;
 #[cfg(test)]

@@ -143,6 +143,9 @@ pub struct Value {
     /// and interval are those of the first part.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<f64>,
+    /// The values of the runs, or of many runs evenly spaced ranks, in ascending order; empty if they all agree.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub spread: Vec<f64>,
 }
 
 /// Draws a part of a chart below this height.

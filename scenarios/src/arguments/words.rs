@@ -94,12 +94,13 @@ pub enum Topic {
 pub(crate) enum Listing {
     Topic(Topic),
     Agents,
+    Glossary,
 }
 
 impl ValueEnum for Listing {
     fn value_variants<'a>() -> &'a [Self] {
         let topics = Topic::value_variants().iter().copied().map(Self::Topic);
-        Vec::from_iter(topics.chain([Self::Agents])).leak()
+        Vec::from_iter(topics.chain([Self::Agents, Self::Glossary])).leak()
     }
 
     fn to_possible_value(&self) -> Option<PossibleValue> {
@@ -108,6 +109,7 @@ impl ValueEnum for Listing {
             Self::Agents => {
                 Some(PossibleValue::new("agents").help("Coordinators, by what a team needs"))
             }
+            Self::Glossary => Some(PossibleValue::new("glossary").help("Words and their meanings")),
         }
     }
 }

@@ -120,7 +120,7 @@ impl Diagnostic {
         let label = if is_there { String::new() } else { format!("see `{}`", error.path) };
         let told = told.label(label);
         if error.runnable {
-            told.note("to run it anyway, as a negative control, set `allow_unsafe = true`")
+            told.note("to run it anyway, as a negative control, set `allow_unsafe = true`; `synod fuzz` then searches for a violation")
         } else {
             told
         }

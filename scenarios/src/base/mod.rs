@@ -18,5 +18,6 @@ pub(crate) mod assumed;
 pub mod seeds;
 pub mod document;
 pub(crate) mod wrapping;
+pub(crate) mod glossary;
 #[cfg(feature = "command-line")]
 pub mod terminal;

@@ -117,8 +117,7 @@ impl Terminal {
 
     /// How many columns results may take: those of the terminal, or 100 where it is none.
     pub fn width(&self) -> usize {
-        let size = console::Term::stdout().size_checked();
-        size.map_or(PAGE, |(_, columns)| usize::from(columns).max(NARROWEST))
+        terminal_columns().unwrap_or(PAGE)
     }
 
     /// Whether nobody reads the results any more.
@@ -305,6 +304,12 @@ pub fn aligned(rows: &[Vec<String>]) -> Vec<String> {
         cells.collect::<Vec<_>>().join("  ").trim_end().to_owned()
     });
     lines.collect()
+}
+
+/// The width of the terminal, if results go to one.
+pub(crate) fn terminal_columns() -> Option<usize> {
+    let (_, columns) = console::Term::stdout().size_checked()?;
+    Some(usize::from(columns).max(NARROWEST))
 }
 
 /// The width of each column of a table.

@@ -8,6 +8,7 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use clap::Command;
+use sim_core::id::NodeId;
 use sim_core::time::Duration;
 
 use super::places::{chosen_command, positionals};
@@ -17,7 +18,7 @@ use crate::base::error::Error;
 use crate::base::registry;
 use crate::load::arguments::Baselines;
 use crate::load::scenario;
-use crate::load::vocabulary::Vocabulary;
+use crate::load::vocabulary::{CUT, Vocabulary};
 use crate::load::{form, phrase};
 use crate::short_form::vocabulary_of;
 use crate::systems;
@@ -49,6 +50,12 @@ impl Suggestion {
     fn with(&self, at: usize, word: String) -> Self {
         let mut changed = self.clone();
         changed.words[at] = word;
+        changed
+    }
+
+    fn with_several(&self, at: usize, words: Vec<String>) -> Self {
+        let mut changed = self.clone();
+        changed.words.splice(at..=at, words);
         changed
     }
 }
@@ -114,10 +121,14 @@ fn candidates(line: &Suggestion, error: &str, command: &Command) -> Vec<Suggesti
         if value.split(',').any(is_quoted) {
             let words = with_units(key, value).into_iter().chain(other_key(key, value));
             found.extend(words.map(|it| line.with(at, it)));
+            found.extend(of_links(key, value).map(|words| line.with_several(at, words)));
             found.extend(listed_value(value, error).map(|it| line.with(at, format!("{key}={it}"))));
         }
         if !error.starts_with(&format!("`{key}` ")) {
             continue;
+        }
+        if key == "shape" {
+            found.push(line.with_several(at, vec!["partition".to_owned(), word.clone()]));
         }
         if phrase::metric(key).is_some() {
             found.push(line.with(at, format!("{key}<{value}")));
@@ -197,6 +208,17 @@ fn with_units(key: &str, value: &str) -> Vec<String> {
         format!("{key}={}", value.split(',').map(item).collect::<Vec<_>>().join(","))
     };
     [time, "%", "/s"].map(with_unit).into()
+}
+
+/// The words for a partition whose value is no group of nodes, but a link such as `n0-n2`, or a shape.
+fn of_links(key: &str, value: &str) -> Option<Vec<String>> {
+    if key != "partition" {
+        return None;
+    }
+    Some(match value.split_once(['-', ':', '/']).filter(|(one, _)| one.parse::<NodeId>().is_ok()) {
+        Some((one, other)) => vec![format!("{CUT}={one}:{other}")],
+        None => vec![key.to_owned(), format!("shape={value}")],
+    })
 }
 
 /// The word that is meant where a key has a time, but takes something else.

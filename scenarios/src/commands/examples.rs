@@ -5,12 +5,10 @@ use std::fmt::Write as _;
 use clap::Command;
 
 use crate::base::registry;
+use crate::output::screen::WIDTH;
 
 /// The examples come before the usage.
 const TEMPLATE: &str = "{about}{after-help}\n\n{usage-heading} {usage}\n\n{all-args}";
-
-/// The longest command that has its comment on the same line.
-const COMMAND_WIDTH: usize = 52;
 
 /// For each command, its examples: the words after the name of the program, and a comment.
 #[rustfmt::skip]
@@ -56,6 +54,7 @@ const EXAMPLES: &[(&str, &[(&str, &str)])] = &[
     ]),
     ("trace", &[
         ("trace", "the last failing run"),
+        ("trace --open", "the same as a page, in a browser"),
         ("trace raft crash=leader --seed 7", "the story of one run"),
         ("trace raft crash=leader --from 3s --to 4s --node n1", "the events of one node"),
         ("trace raft crash=leader --save run.trace", "keep it for `replay`"),
@@ -121,12 +120,15 @@ fn with_examples(command: Command, name: &str) -> Command {
     let Some((_, examples)) = EXAMPLES.iter().find(|(known, _)| *known == name) else {
         return command;
     };
-    let widths = examples.iter().map(|(words, _)| words.len());
-    let width = widths.filter(|width| *width <= COMMAND_WIDTH).max().unwrap_or(0);
+    // The help wraps at the terminal's width, and a comment that is broken would read as a command.
+    let program = registry::program();
+    let width = examples.iter().map(|(words, _)| words.len()).max().unwrap_or(0);
+    let longest = examples.iter().map(|(_, comment)| comment.len()).max().unwrap_or(0);
+    let are_beside = "     # ".len() + program.len() + width + longest < WIDTH;
+
     let mut text = "Examples:".to_owned();
     for (words, comment) in *examples {
-        let program = registry::program();
-        let _ = if words.len() <= COMMAND_WIDTH {
+        let _ = if are_beside {
             write!(text, "\n  {program} {words:width$}  # {comment}")
         } else {
             write!(text, "\n  # {comment}\n  {program} {words}")

@@ -12,6 +12,7 @@ use super::glossary;
 use crate::arguments::{ExplainArgs, Format};
 use crate::base::diagnostic::{clean, did_you_mean};
 use crate::base::error::Error;
+use crate::base::registry;
 use crate::base::setting_names::stored;
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
@@ -49,14 +50,14 @@ pub(crate) fn explain(
         && laid.set.is_empty()
         && args.over.is_empty()
         && laid.profile.is_none()
-        && !terminal.is_verbose();
+        && (!terminal.is_verbose() || registry::entries().iter().any(|it| it.name == *name));
     // Standard input can be read only once.
     let is_text = references[0] == "-" || Path::new(&references[0]).exists();
     if !is_text && (is_plain || !catalog::exists(&references[0])) {
         let lines = if references[0] == OVERVIEW {
             glossary::overview()
         } else {
-            glossary::meanings(&references[0])
+            glossary::meanings(&references[0], terminal.is_verbose())
         };
         if !lines.is_empty() && format == Format::Json {
             let document =

@@ -2,9 +2,9 @@
 
 use super::list;
 use super::screen::WIDTH;
-use crate::base::registry;
 use crate::base::setting_names::{NAMES, SHORT, stored};
 use crate::base::terminal::wrapped;
+use crate::base::{glossary, registry};
 use crate::load::flags;
 use crate::load::form::LIE;
 use crate::load::phrase;
@@ -18,44 +18,6 @@ const EXAMPLE: &str = "raft-kv";
 /// The field's name for the fault `corrupt`.
 const BYZANTINE: &str = "byzantine";
 
-/// Words of answers that no list has.
-const TERMS: [(&str, &str); 10] = [
-    (
-        "assumed",
-        "settings that the scenario left open; synod explain FILE shows all, each with its reason",
-    ),
-    (
-        "inconclusive",
-        "a run that could not be checked, such as one that was too short; exit code 20",
-    ),
-    (
-        "latency",
-        "in [expect], the time from a request to its answer; \"p99 < 50ms\" must hold in each run",
-    ),
-    (
-        "outage",
-        "the longest time in which clients wait and no new request succeeds; a limit holds for all clients, and for those of each region",
-    ),
-    (
-        "overloaded",
-        "less than 95 % of the requests are answered while the load goes on, so they pile up",
-    ),
-    ("pass", "a run in which the protocol kept all guarantees that were checked"),
-    ("promise", "a property that a protocol guarantees within its assumptions, such as agreement"),
-    (
-        "seed",
-        "the number that decides all that is drawn in a run; the same seed gives the same run",
-    ),
-    (
-        "stalled",
-        "a run in which an answer, or something else that was due, did not come; exit code 11",
-    ),
-    (
-        "unsafe",
-        "a run in which something happened that must never happen, such as a lost write; exit code 10",
-    ),
-];
-
 /// The words that a command line takes.
 pub(super) fn overview() -> Vec<String> {
     let kinds = sim_core::fault::FaultKind::ALL.iter().map(|it| it.name);
@@ -63,14 +25,14 @@ pub(super) fn overview() -> Vec<String> {
         ("protocols", crate::base::registry::entries().iter().map(|it| it.name).collect()),
         ("systems", systems::names()),
         ("settings", SHORT.map(|it| it.0).into()),
-        ("faults", kinds.chain(["kill", "stop", BYZANTINE, "chaos"]).collect()),
-        ("answers", TERMS.map(|it| it.0).into()),
+        ("faults", kinds.chain(["cut", "kill", "stop", BYZANTINE, "chaos"]).collect()),
+        ("limits", vec!["outage", "latency", "failover", "rto", "rpo"]),
     ];
     let lines = groups.iter().flat_map(|(title, words)| {
         wrapped(&format!("{title:<11}{}", words.join(", ")), &" ".repeat(11), WIDTH)
     });
     lines
-        .chain([format!("\nnext       {} explain WORD", crate::base::registry::program())])
+        .chain([registry::typed("\nnext       synod explain WORD, or synod list glossary")])
         .collect()
 }
 
@@ -137,11 +99,11 @@ fn places() -> Vec<String> {
 }
 
 /// The best match for a word, and what else it is; nothing if it is not known.
-pub(super) fn meanings(word: &str) -> Vec<String> {
+pub(super) fn meanings(word: &str, is_verbose: bool) -> Vec<String> {
     let mut lines = match word {
         BYZANTINE | LIE => byzantine(),
         "places" => places(),
-        _ => listed(word),
+        _ => listed(word, is_verbose),
     };
     if let Some(page) = system(word) {
         lines = page;
@@ -149,7 +111,7 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
     match vocabulary::synonyms(word).last().filter(|_| word != BYZANTINE) {
         Some(meaning) if lines.is_empty() => {
             lines.push(format!("{word} is another name for `{meaning}`"));
-            lines.extend(meanings(meaning));
+            lines.extend(meanings(meaning, is_verbose));
         }
         Some(meaning) => {
             lines.push(format!("as the key of a word, it otherwise stands for `{meaning}`"));
@@ -163,13 +125,32 @@ pub(super) fn meanings(word: &str) -> Vec<String> {
         .collect()
 }
 
-/// What the lists and the terms have for a word.
-fn listed(word: &str) -> Vec<String> {
+/// What the glossary has for a word, or for the heading of a column.
+fn defined(word: &str) -> Vec<String> {
+    let word = word.trim_start_matches("mean ").trim_end_matches(" …").trim_end_matches(" (worst)");
+    // A heading may go on with a region or a time, as in `outage in eu` and `zone cut 60 s`.
+    let subject = word.split(" in ").next().unwrap_or(word);
+    let subject = if subject.split(' ').any(|it| it == "cut") { "cut" } else { subject };
+    let is_known = glossary::all().iter().any(|it| it.word.eq_ignore_ascii_case(word));
+
+    let mut lines = Vec::new();
+    for (kind, _) in glossary::KINDS {
+        for meaning in glossary::all().iter().filter(|it| it.kind == kind) {
+            if meaning.word.eq_ignore_ascii_case(if is_known { word } else { subject }) {
+                let kind = if kind == "term" { String::new() } else { format!(" ({kind})") };
+                lines.push(format!("{}{kind}: {}", meaning.word, meaning.sentence()));
+            }
+        }
+    }
+    lines
+}
+
+/// What the glossary and the lists have for a word.
+fn listed(word: &str, is_verbose: bool) -> Vec<String> {
     fn last(path: &str) -> &str {
         path.rsplit('.').next().unwrap_or(path)
     }
-    let mut lines: Vec<String> =
-        TERMS.iter().filter(|it| it.0 == word).map(|it| format!("{word}: {}", it.1)).collect();
+    let mut lines = defined(word);
     let mut renamed = NAMES.into_iter().chain([("duration", "horizon")]);
     let is_short = SHORT.iter().any(|(name, path)| *name == word && path.contains('.'));
     let name = if let Some((now, _)) = renamed.find(|(_, old)| [*old, last(old)].contains(&word)) {
@@ -184,8 +165,10 @@ fn listed(word: &str) -> Vec<String> {
     } else {
         last(word)
     };
-    let mut all = list::meanings(name);
-    all.extend(phrase::metric(word).filter(|it| *it != name).into_iter().flat_map(list::meanings));
+    let mut all = list::meanings(name, is_verbose);
+    if let Some(metric) = phrase::metric(word).filter(|it| *it != name) {
+        all.extend(list::meanings(metric, is_verbose));
+    }
     if let Some((section, _)) = stored(word).split_once('.') {
         all.sort_by_key(|(kind, _)| !(kind.starts_with("a key of") && kind.contains(section)));
     }
@@ -199,4 +182,36 @@ fn listed(word: &str) -> Vec<String> {
     let others: Vec<String> = all.map(|(kind, _)| kind).collect();
     lines.extend((!others.is_empty()).then(|| format!("also {}", others.join("; "))));
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::load::vocabulary::Vocabulary;
+
+    #[test]
+    fn every_word_of_a_command_every_property_and_every_column_is_defined() {
+        let mut words = std::collections::BTreeSet::new();
+        for entry in registry::entries() {
+            for name in entry.properties.iter().copied().chain(entry.all_invariants()) {
+                assert!(glossary::requirement(name, entry).is_some(), "{name} of {}", entry.name);
+            }
+            words.extend(Vocabulary::of(entry).names().into_iter().map(str::to_owned));
+        }
+        for entry in registry::entries() {
+            let text = format!("protocol = \"{}\"", entry.name);
+            let Ok(scenario) = crate::load::scenario::of_text(entry.name, &text) else { continue };
+            let simulation = &scenario.points[0].simulation;
+            words.extend(simulation.columns().iter().map(|column| column.label.to_owned()));
+            words.extend(simulation.harms().iter().map(|harm| harm.name.to_owned()));
+        }
+        assert!(words.len() > 400, "{}", words.len());
+        words.extend(sim_core::fault::KEYS.iter().map(|key| key.0.to_owned()));
+        words.extend(sim_core::fault::Profile::ALL.iter().map(|it| it.1.to_owned()));
+        words.extend(["rto", "rpo", "outage", "layouts", "failures"].map(str::to_owned));
+
+        words.retain(|word| meanings(word, false).is_empty());
+        assert!(words.is_empty(), "{words:?}");
+        assert!(meanings("no such word", false).is_empty());
+    }
 }

@@ -11,12 +11,14 @@ use sim_core::simulation::Entry;
 
 use crate::arguments::{Format, ListArgs, Listing, Topic};
 use crate::base::error::Error;
+use crate::base::glossary::requirement;
 use crate::base::registry;
 use crate::base::sources::Sources;
 use crate::base::terminal::{Terminal, aligned};
 use crate::load::catalog;
 
 mod agents;
+mod glossary;
 mod keys;
 mod protocols;
 
@@ -43,6 +45,7 @@ const TOPICS: [Topic; 13] = [
 pub(crate) fn list(args: &ListArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let topics = match args.topic {
         Some(Listing::Agents) => return agents::list(format, terminal),
+        Some(Listing::Glossary) => return glossary::list(format, terminal),
         Some(Listing::Topic(topic)) => vec![topic],
         None => TOPICS.to_vec(),
     };
@@ -88,6 +91,8 @@ fn overview() -> Vec<String> {
         rows.push(vec![format!("  synod list {}", topic.get_name()), summary]);
     }
 
+    rows.push(["  synod list glossary", "Words and their meanings"].map(str::to_owned).into());
+
     let (protocols, scenarios) = (kinds().count(), catalog::built_in().len());
     let mut lines = vec![
         format!("There are {protocols} protocols and {scenarios} built-in scenarios."),
@@ -101,12 +106,12 @@ fn overview() -> Vec<String> {
 }
 
 /// What a word can mean, the best match first: each meaning with its kind and its lines.
-pub(super) fn meanings(word: &str) -> Vec<(String, Vec<String>)> {
+pub(super) fn meanings(word: &str, is_verbose: bool) -> Vec<(String, Vec<String>)> {
     let mut all = Vec::new();
     all.extend(
         kinds()
             .filter(|it| it.name == word)
-            .map(|it| ("a protocol".to_owned(), protocols::explained(it))),
+            .map(|it| ("a protocol".to_owned(), protocols::explained(it, is_verbose))),
     );
     for topic in TOPICS
         .into_iter()
@@ -149,13 +154,17 @@ pub(super) fn meanings(word: &str) -> Vec<(String, Vec<String>)> {
                     let default = applying(entry.name, &format!("{section}.{word}"))
                         .unwrap_or_else(|| row[2].clone());
                     let default = (!default.is_empty()).then(|| format!("  Default: {default}"));
-                    meanings.push([format!("  {}", row[3])].into_iter().chain(default).collect());
+                    let values = row[1].contains('`').then(|| format!("  Values: {}", row[1]));
+                    let lines = [format!("  {}", row[3])].into_iter().chain(values).chain(default);
+                    meanings.push(lines.collect());
                 } else if row[1].contains(&format!("`{word}`")) {
                     meanings.push(vec![format!("  A value of {section}.{}: {}", row[0], row[3])]);
                 }
             }
         }
-        if entry.properties.contains(&word) || entry.all_invariants().contains(&word) {
+        // The glossary has those of the built-in protocols.
+        let is_checked = entry.properties.contains(&word) || entry.all_invariants().contains(&word);
+        if is_checked && requirement(word, entry).is_none() {
             meanings.push(vec!["  A property that is checked in each run.".to_owned()]);
         }
         if entry.problem == word {
@@ -170,7 +179,10 @@ pub(super) fn meanings(word: &str) -> Vec<(String, Vec<String>)> {
     }
     own.sort_by_key(|(names, _)| std::cmp::Reverse(names.len()));
     for (names, lines) in own {
-        let names = names.join(", ");
+        let names = match names.len() {
+            count @ 7.. => format!("{count} protocols"),
+            _ => names.join(", "),
+        };
         all.push((format!("in {names}"), [vec![format!("{word} (of {names})")], lines].concat()));
     }
     all

@@ -41,6 +41,7 @@ pub(crate) mod fmt;
 pub(crate) mod schema;
 pub(crate) mod completions;
 pub(crate) mod man;
+pub(crate) mod help;
 mod maelstrom;
 pub(crate) mod review;
 
@@ -143,7 +144,7 @@ pub(crate) enum Command {
 /// The definition for clap, under the name of this program.
 pub(crate) fn definition() -> clap::Command {
     let program = registry::program();
-    examples::add_to(Invocation::command()).name(program).bin_name(program)
+    help::shortened(examples::add_to(Invocation::command())).name(program).bin_name(program)
 }
 
 impl Invocation {

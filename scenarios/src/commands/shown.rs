@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
 use sim_core::outcome::Outcome;
 use sim_core::time::Time;
-use sim_core::trace::{Step, Trace};
+use sim_core::trace::{Step, StepKind, Trace};
 use sim_core::workload::ClientsAt;
 
 use super::outcome::verdict_mark;
@@ -22,6 +22,7 @@ use crate::debug::export::history::{Form, history};
 use crate::debug::export::past::causal_past;
 use crate::debug::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
 use crate::debug::reproduce::TracedRun;
+use crate::load::label::with_names;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::runs::run_file::{Chain, RunFile};
@@ -32,7 +33,11 @@ use crate::team::names::Names;
 pub(super) fn with_nodes(view: &ViewArgs, point: &Point) -> Result<ViewArgs, Error> {
     let (named, mut view, names) = (&view.named_nodes, view.clone(), point.names());
     for name in named {
-        let Some(node) = names.node(name).or_else(|| name.parse().ok()) else {
+        let client = name.strip_prefix("client").or_else(|| name.strip_prefix('c'));
+        let client =
+            client.and_then(|number| point.cluster().n.checked_add(number.trim().parse().ok()?));
+        let Some(node) = names.node(name).or_else(|| name.parse().ok()).or(client.map(NodeId))
+        else {
             let known: Vec<&str> = names.all().iter().map(String::as_str).collect();
             let message =
                 format!("there is no node `{}`{}", clean(name), did_you_mean(name, &known));
@@ -214,8 +219,17 @@ impl Shown<'_> {
 
     fn text(&self, steps: Steps<'_>, line: Lines<'_>) -> Result<(), Error> {
         line(text::LEGEND)?;
-        let names = self.point.names();
-        let [shown, all] = self.each(steps, &mut |step| line(&names.shown(&step.to_string())))?;
+        let (names, nodes) = (self.point.names(), self.point.cluster().n);
+        let has_client = |step: &Step| {
+            let ends = step.ends.into_iter().flat_map(|ends| [ends.from, ends.to]);
+            step.kind == StepKind::Violation || ends.chain(step.node).any(|node| node.0 >= nodes)
+        };
+        // An export keeps the numbers, which programs read.
+        let [shown, all] =
+            self.each(steps, &mut |step| match steps.0.export.is_none() && has_client(step) {
+                true => line(&with_names(self.point, &step.to_string())),
+                false => line(&names.shown(&step.to_string())),
+            })?;
         text::count(shown, all).map_or(Ok(()), |count| line(&count).map(drop))
     }
 

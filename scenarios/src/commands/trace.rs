@@ -1,12 +1,19 @@
 //! `synod trace`: shows one run, event by event.
 
+#[cfg(feature = "charts")]
+mod page;
+
 use std::path::Path;
+
+use crate::debug::account::Account;
+use crate::output::screen::Screen;
+use sim_core::outcome::{Outcome, Verdict};
 
 use crate::arguments::{Format, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::base::error::Error;
 use crate::base::key;
 use crate::base::terminal::Terminal;
-use crate::debug::export::record::{self as page, Page};
+use crate::debug::export::record::{self, Page};
 use crate::debug::reproduce::{TracedRun, uncaught};
 use crate::debug::shrink::{expected_at, judged};
 use crate::load::point::Point;
@@ -41,22 +48,46 @@ pub(crate) fn trace(
     if let Some(file) = &args.record {
         return record(&scenario, &point, seed, file.as_deref(), terminal);
     }
+    #[cfg(feature = "charts")]
+    if args.open || args.page.is_some() {
+        let chosen = Chosen { scenario, point, place, seed, again };
+        return page::write(&chosen, args, format, terminal);
+    }
     let view = with_nodes(&args.view, &point)?;
     let wants_chart = cfg_select! {
         feature = "charts" => args.chart.is_some(),
         _ => false,
     };
-    let wants_story =
-        format == Format::Human && !(args.all || view.is_wanted() || terminal.is_verbose());
+    let is_whole = |outcome: Option<&Outcome>| {
+        // With -v, the story of a safety violation gets its changed fields, and any other run all its steps.
+        let has_changes = outcome.is_some_and(|it| it.verdict == Verdict::Unsafe);
+        args.all || view.is_wanted() || terminal.is_verbose() && !has_changes
+    };
+    let wants_story = format == Format::Human && !is_whole(None);
     if wants_story && point.simulation.programs().is_some() && args.save.is_none() && !wants_chart {
         let (outcome, trace) = uncaught(seed, || point.simulation.trace(seed))?;
         let (nodes, style) = (point.simulation.setup().nodes, machines::style(&point, "--all"));
-        return terminal.exact(&story::of_run(&outcome, &trace.steps, nodes, &style)).map(|()| 0);
+        let story = story::of_run(&outcome, &trace.steps, nodes, &style);
+        let (headline, events) = story.split_once("\n\n  seconds").unwrap_or((&story, ""));
+        terminal.exact(headline)?;
+        if outcome.first_violation().is_some() {
+            let mut screen = Screen::default();
+            Account::of(&point, &outcome, &trace.steps)
+                .sentences
+                .iter()
+                .for_each(|it| screen.say(" ", it));
+            screen.print(terminal)?;
+        }
+        return terminal.exact(&format!("\n  seconds{events}")).map(|()| 0);
     }
     let run = TracedRun::of(&point, seed)?;
+    let wants_story = format == Format::Human && !is_whole(Some(&run.outcome));
     #[cfg(feature = "charts")]
     if let Some(file) = &args.chart {
-        chart((&point, &run), &args.view, file)?;
+        match args.requests {
+            true => page::requests((&point, &run), file)?,
+            false => chart((&point, &run), &args.view, file)?,
+        }
         if format == Format::Json {
             let document = serde_json::json!({ "seed": seed, "chart": file.to_string_lossy() });
             return terminal.document(&document).map(|()| 0);
@@ -71,7 +102,8 @@ pub(crate) fn trace(
         let mut run = run;
         run.outcome = judged(run.outcome, &expected_at(&scenario.expectations, place));
         let explained = run.excerpt(&point)?;
-        let (mut screen, window) = super::screen::story::screen(&point, &run.outcome, &explained);
+        let (mut screen, window) =
+            super::screen::story::screen(&point, &run.outcome, &explained, terminal.is_verbose());
         // A run can keep the guarantees of its protocol, and still fail its test.
         screen.fail_for(&super::run::unmet_limits((&scenario, place), &point, &run.outcome));
         screen.print(terminal)?;
@@ -80,6 +112,10 @@ pub(crate) fn trace(
             && let Some(legend) = crate::runs::decisions::legend(&point, seed)
         {
             terminal.line(&legend)?;
+        }
+        let has_page = cfg!(feature = "charts") && run.outcome.first_violation().is_some();
+        if has_page {
+            terminal.exact(&format!("page     {again} --open"))?;
         }
         return terminal.exact(&format!("next     {again} {window}")).map(|()| 0);
     }
@@ -124,7 +160,12 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
         }
         let (scenario, point) = super::one(name, &over.edits(), Some(honoured::TRACE), terminal)?;
         let seed = super::seed(*seed, &scenario, terminal);
-        let again = crate::debug::reproduce::trace_command(&scenario, &point, &over.edits(), seed);
+        let again = match terminal.plain_words() {
+            Some(words) => {
+                format!("{} trace {words} --seed {seed}", crate::base::registry::program())
+            }
+            None => crate::debug::reproduce::trace_command(&scenario, &point, &over.edits(), seed),
+        };
         return Ok(Chosen { scenario, point, place: 0, seed, again });
     }
     let only = rerun::selected(&over.edits(), "trace")?;
@@ -194,7 +235,7 @@ fn record(
     let mut own: Vec<String> = point.get(key::OPTIONS).unwrap_or_default();
     own.extend(scenario.title.iter().chain([&scenario.name]).cloned());
     own.extend(point.answers.iter().flat_map(|answers| answers.table().texts.clone()));
-    write(&point.names().beside(&own).shown(&page::record(&page, &sections)), file, terminal)
+    write(&point.names().beside(&own).shown(&record::record(&page, &sections)), file, terminal)
         .map(|()| 0)
 }
 

@@ -49,7 +49,8 @@ conversions! {
     TraceArgs => working::TraceArgs: |it| working::TraceArgs {
         scenario: it.run.scenario.convert(), seed: it.run.seed, number: it.number, all: it.all, save: it.save.clone(),
         record: it.record.clone(), view: it.view.convert(), moved: Default::default(),
-        #[cfg(feature = "charts")] chart: None,
+        #[cfg(feature = "charts")] chart: None, #[cfg(feature = "charts")] requests: false,
+        #[cfg(feature = "charts")] open: false, #[cfg(feature = "charts")] page: None,
     };
 }
 

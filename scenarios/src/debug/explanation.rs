@@ -12,9 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use sim_core::outcome::ViolationEvent;
 use sim_core::trace::{Step, StepKind};
 
-#[cfg(feature = "command-line")]
-pub(crate) use self::lines::describe;
 pub(crate) use self::lines::lines;
+#[cfg(feature = "command-line")]
+pub(crate) use self::lines::{describe, short_lines};
 pub(crate) use self::record::Record;
 use super::change::Change;
 use super::event::{Event, variant};

@@ -15,4 +15,5 @@ mod excerpt;
 pub(crate) mod reproduce;
 pub(crate) mod change;
 pub(crate) mod explanation;
+pub(crate) mod account;
 pub(crate) mod search;

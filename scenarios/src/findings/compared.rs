@@ -16,6 +16,7 @@ use crate::base::key;
 use crate::base::registry::kind_of_answer;
 use crate::findings::comparison::{About, Row, Side, Wanted};
 use crate::findings::evaluate::watch::Watch;
+use crate::findings::outcome::{with_options, with_short_times};
 use crate::load::identity::RESOLVED_FROM;
 use crate::load::point::{Point, build, entry, settings};
 use crate::load::question::is_latency;
@@ -63,6 +64,8 @@ pub(crate) struct Observed {
     pub(crate) harms: Vec<Fact>,
     /// The safety properties that it guarantees and violated.
     pub(crate) violated: Vec<&'static str>,
+    /// The property and the witness of its first stalled run, and the seed of that.
+    pub(crate) stall: Option<(String, u64)>,
     /// Whether all failed runs are outside its fault model.
     pub(crate) is_outside: bool,
     #[cfg(feature = "charts")]
@@ -70,7 +73,7 @@ pub(crate) struct Observed {
 }
 
 impl Observed {
-    pub(crate) fn of(findings: &Findings<'_>) -> Self {
+    pub(crate) fn of(findings: &Findings<'_>, side: &Side) -> Self {
         let mut violated = Vec::new();
         for (property, broken) in findings.aggregates.iter().flat_map(|it| &it.broken) {
             if broken.class == Class::Safety && !violated.contains(property) {
@@ -91,6 +94,7 @@ impl Observed {
             waits: points.iter().zip(aggregates).map(|(point, it)| Waits::of(point, it)).collect(),
             harms: Experience::of(points, aggregates).harms,
             violated,
+            stall: first_stall(points, side),
             is_outside: outside == failed,
             #[cfg(feature = "charts")]
             limits: super::limited::of(findings),
@@ -118,6 +122,20 @@ impl Observed {
             ..Self::default()
         }
     }
+}
+
+/// A table of runs has no witnesses, so the run is repeated.
+fn first_stall(points: &[Point], side: &Side) -> Option<(String, u64)> {
+    for (point, (_, runs)) in points.iter().zip(&side.points) {
+        let stalled = runs.iter().find(|(_, run)| run.verdict == Verdict::Stalled.word());
+        if let Some((&seed, _)) = stalled.filter(|_| point.simulation.is_repeatable()) {
+            let outcome = records::guard::guarded(point.simulation.as_ref(), seed);
+            let violation = outcome.first_violation()?;
+            let witness = with_short_times(&with_options(&violation.witness, point, seed));
+            return Some((format!("{}: {witness}", violation.property), seed));
+        }
+    }
+    None
 }
 
 /// What qualifies the figures of a side.
@@ -168,7 +186,12 @@ fn names(sides: &[Side]) -> Vec<String> {
         let is_name = |key: &str| ["kind", LABEL, RESOLVED_FROM].contains(&key);
         keys.find(|key| !is_name(key) && sides.iter().all(|side| has_label(side, key)))
     });
-    let name = |side: &Side| key.map_or(side.label.clone(), |key| format!("{key}={}", side.label));
+    let name = |side: &Side| match (key, side.label.as_str()) {
+        (Some(key), label) => format!("{key}={label}"),
+        // The target of a fault, for which people type `follower`.
+        (None, "last") => "the last node".to_owned(),
+        (None, label) => label.to_owned(),
+    };
     sides.iter().map(name).collect()
 }
 

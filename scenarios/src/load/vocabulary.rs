@@ -19,10 +19,11 @@ pub(crate) const AGENTS: &str = "agents";
 
 /// Terms that screens print or that the field uses, with what they stand for. Of several rows with one term, the
 /// first that the protocol has applies.
-const SYNONYMS: [(&str, &str); 28] = [
+const SYNONYMS: [(&str, &str); 29] = [
     ("byzantine liars traitors malicious", "lie"),
     ("crashes", "crash"),
     ("freeze", "pause"),
+    ("rolling_restart rolling_upgrade rollout", "deploy"),
     ("isolate", "partition"),
     ("slow", "slow-node"),
     ("slow_disk", "disk-slow"),

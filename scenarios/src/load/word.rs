@@ -86,6 +86,12 @@ pub(crate) fn read(
         let meant = schedule.or_else(|| Some(Word::fault(name, kind(name)?, None)));
         return meant.filter(|_| !is_first).map(|it| before.push(it)).is_some();
     };
+    // A file's `profile` is a table, so a word with the name of a fault schedule can only mean that.
+    if key == "profile" && !is_first && Profile::ALL.iter().any(|(_, name, _)| *name == value) {
+        let keys = Map::from_iter([(key.to_owned(), json!(value))]);
+        before.push(Word::Fault { keys, varied: Vec::new() });
+        return true;
+    }
     if let Some(option) = answers_option(key, value) {
         before.push(option);
         return true;
@@ -194,6 +200,11 @@ fn unknown(key: &str, protocol: &str) -> Error {
     } else if TIMES.contains(&key.as_str()) || owners.is_empty() && is_fault_key(&key) {
         next = format!("synod explain {key}");
         "a key of a fault, and must stand right behind a fault that has it".to_owned()
+    } else if ["mtbf", "mttf", "mttr"].contains(&key.as_str()) {
+        next = "churn=all up=1min..9min down=5s..15s for=1h, in which failures can overlap; or \
+                per_year.crash=12 behind one fault, for the minutes a year that it costs"
+            .to_owned();
+        "no setting: how often nodes fail is a key of the fault `churn`".to_owned()
     } else if owners.is_empty() {
         format!("neither a setting of {protocol} nor a kind of fault")
     } else {

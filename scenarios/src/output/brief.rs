@@ -149,22 +149,37 @@ impl Brief {
         Ok(Pictures { run, answer: answer?, setup: setup?, sensitivity })
     }
 
-    /// Begins a page: question, verdict, chart, table, set-up, assumptions, failure and command.
+    /// Begins a page: question, verdict, failure, chart, table, set-up, assumptions and command.
     pub(crate) fn page(&self, story: &Story<'_>) -> Result<Writer, Error> {
         let blocks = &self.screen.blocks(true);
         let title = blocks
             .iter()
             .find_map(|block| if let Block::Title(title) = block { Some(title) } else { None });
         let mut page = Writer::new(title.map_or(story.question, String::as_str));
-        let (mut assumed, mut causes, mut has_verdict) = (Vec::new(), Vec::new(), false);
+        let (mut assumed, mut has_verdict) = (Vec::new(), false);
         // Folders of earlier releases have an answer without a mark.
         let has_mark =
             blocks.iter().any(|it| matches!(it, Block::Sentence(mark, _) if mark != " "));
         let mut caveats: Vec<&String> = story.caveats.iter().collect();
-        // The pictures stand right below the sentences of the verdict.
+        // A failure stands right below the sentences of the verdict, and the pictures below that.
+        let mut is_failure_due = true;
+        let mut write_failure = |page: &mut Writer| {
+            let has_cause = blocks.iter().any(|block| matches!(block, Block::Cause(..)));
+            if !std::mem::take(&mut is_failure_due) || !has_cause && story.failures.is_empty() {
+                return;
+            }
+            page.heading("How did it fail?");
+            for block in blocks {
+                if let Block::Cause(mark, text) = block {
+                    page.sentence(mark, text);
+                }
+            }
+            page.viewer(story.failures);
+        };
         let mut figures = Vec::from_iter(story.pictures.run.iter().chain(&story.pictures.answer));
         for block in blocks {
             if has_verdict && !matches!(block, Block::Sentence(..)) {
+                write_failure(&mut page);
                 figures.drain(..).try_for_each(|figure| page.figure(figure))?;
             }
             match block {
@@ -197,8 +212,8 @@ impl Brief {
                     page.table(&rows);
                 }
                 Block::Assumed(all) => assumed.extend_from_slice(all),
-                Block::Cause(mark, text) => causes.push((mark, text)),
                 Block::Title(_)
+                | Block::Cause(..)
                 | Block::Lines(_)
                 | Block::Strip(_)
                 | Block::Gap
@@ -206,6 +221,7 @@ impl Brief {
             }
         }
         caveats.into_iter().for_each(|caveat| page.sentence("!", &spelled(caveat)));
+        write_failure(&mut page);
         for figure in figures {
             page.figure(figure)?;
         }
@@ -230,11 +246,6 @@ impl Brief {
             }
             page.heading("What does the model leave out?");
             page.list(&deployment::omissions(story.points));
-        }
-        if !causes.is_empty() || !story.failures.is_empty() {
-            page.heading("How did it fail?");
-            causes.into_iter().for_each(|(mark, text)| page.sentence(mark, text));
-            page.viewer(story.failures);
         }
         page.heading("How can it be reproduced?");
         page.command(&self.command);

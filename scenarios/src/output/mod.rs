@@ -37,4 +37,6 @@ pub(crate) mod listed_chart;
 pub(crate) mod views;
 #[cfg(feature = "charts")]
 pub mod page;
+#[cfg(feature = "charts")]
+pub(crate) mod run_page;
 pub(crate) mod compare;

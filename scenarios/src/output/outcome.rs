@@ -131,7 +131,7 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
         Fact::Unserved { why, point } => unserved(why) + &labels.at(point),
         Fact::Absent { sentence, checked, runs, is_guaranteed } => {
             let some = (checked < runs)
-                .then(|| format!(" in the {checked} of {runs} runs that could tell"));
+                .then(|| format!(" in the {checked} of {runs} runs in which that was checked"));
             let luck = if is_guaranteed { "" } else { ", though that is not guaranteed" };
             format!("{sentence}{}{luck}", some.unwrap_or_default())
         }

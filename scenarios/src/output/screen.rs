@@ -33,7 +33,7 @@ use crate::runs::plan_file::PlanFile;
 
 pub(crate) use setup::setup;
 #[cfg(feature = "charts")]
-pub(crate) use setup::{fault, stays};
+pub(crate) use setup::{fault, of_run, stays};
 
 /// The columns of a first screen.
 pub(crate) const WIDTH: usize = 80;

@@ -113,12 +113,31 @@ fn value(column: &Column, stat: Stat, (cell, sample): &Sampled) -> Value {
     if !matches!(cell, Cell::Absent(_)) {
         value.censored_runs = sample.iter().filter(|seen| seen.censored).count() as u64;
         // A total has no interval, and runs that all agree say nothing about one.
-        let holds =
-            |[lo, hi]: &[f64; 2]| value.value.is_some_and(|value| (*lo..=*hi).contains(&value));
+        let middle = value.value;
+        let holds = |[lo, hi]: &[f64; 2]| middle.is_some_and(|value| (*lo..=*hi).contains(&value));
         let differ = sample.iter().any(|seen| seen.value != sample[0].value) && !value.is_censored;
         value.interval = interval(column.metric, stat, sample).filter(|ends| differ && holds(ends));
+        // A lower bound is no value, and a total or a rate is not on the scale of its runs.
+        let is_of_runs = matches!(cell, Cell::Value { .. }) && value.censored_runs == 0;
+        if differ && is_of_runs {
+            value.spread = spread(Vec::from_iter(sample.iter().map(|seen| seen.value)));
+        }
+        let (least, most) = (value.spread.first().copied(), value.spread.last().copied());
+        if !least.zip(most).is_some_and(|(least, most)| holds(&[least, most])) {
+            value.spread.clear();
+        }
     }
     value
+}
+
+/// The values in order. Of more than a bar has room for, those at even ranks, with the lowest and the highest.
+fn spread(mut values: Vec<f64>) -> Vec<f64> {
+    const MOST: usize = 40;
+    values.sort_by(f64::total_cmp);
+    if values.len() <= MOST {
+        return values;
+    }
+    (0..MOST).map(|rank| values[rank * (values.len() - 1) / (MOST - 1)]).collect()
 }
 
 /// A bar for each option that was decided.

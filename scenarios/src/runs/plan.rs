@@ -124,10 +124,14 @@ impl Plan {
         if let (None, Some(other)) = (&seeds, scenarios.iter().find(|other| other.seeds != agreed))
         {
             let message = format!(
-                "{} has seeds {agreed}, but {} has seeds {}; a sweep needs one set of seeds",
+                "these are separate scenarios, and {} has seeds {agreed}, but {} has seeds {}; a sweep needs \
+                 one set of seeds",
                 first.name, other.name, other.seeds
             );
-            return Err(usage(message, "add --seeds 0..1000"));
+            return Err(usage(
+                message,
+                "add --seeds 0..1000 to run both; or write a fault of the first as a word, such as crash=leader",
+            ));
         }
         for (index, scenario) in scenarios.iter().enumerate() {
             if scenarios[..index].iter().any(|other| other.name == scenario.name) {

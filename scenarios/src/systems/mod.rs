@@ -286,9 +286,11 @@ impl System {
         mut setups: impl Iterator<Item = &'a sim_core::setup::Setup>,
     ) -> String {
         let words = match &self.trials {
-            None => "never measured",
-            Some(trials) if setups.all(|setup| trials.cover(setup)) => "measured in this case",
-            Some(_) => "measured in other cases",
+            None => "never compared with a real cluster",
+            Some(trials) if setups.all(|setup| trials.cover(setup)) => {
+                "compared with a real cluster in this set-up"
+            }
+            Some(_) => "compared with a real cluster, but not in this set-up",
         };
         format!("{} preset {words}", self.name)
     }

@@ -78,18 +78,23 @@ after(async () => {
 
 test("the page opens from a file, asks for nothing and shows the violation", async () => {
   const { page, wrong } = await open(stale);
-  assert.match(await page.textContent(".answer"), /stale or lost writes in \d+ of 20 runs|of the reads were stale/);
-  assert.match(await page.textContent("#detail"), /linearizability/);
+  assert.match(await page.textContent(".answer"), /not linearizable in \d+ of 20 runs|of the reads were stale/);
+  assert.match(await page.textContent("#story"), /must keep linearizability/);
+  const tops = await page.$$eval("#story, figure", parts => parts.map(part => part.getBoundingClientRect().top));
+  assert.ok(tops[0] < 500 && tops.every(top => top >= tops[0]), "the failure stands before the charts");
   await original(page);
   // The read came seconds before it was found wrong.
   const [from, to] = await page.$eval("#stage", stage => [+stage.dataset.from, +stage.dataset.to]);
-  assert.ok(from > 1.5 && to < 3, `${from} to ${to} s`);
+  assert.ok(to > 2 && to < 3, `${from} to ${to} s`);
   assert.deepEqual(wrong, []);
 });
 
 test("every key and control does what the page says", async () => {
   const { page, wrong } = await open(stale);
   await original(page);
+  // To scale, so that the spans below can be compared.
+  await page.click("text=Next fault");
+  await drawn(page);
   const view = () => page.$eval("#stage", stage => [+stage.dataset.from, +stage.dataset.to]);
   const detail = () => page.textContent("#detail");
   const press = async key => {
@@ -121,7 +126,7 @@ test("every key and control does what the page says", async () => {
   await page.click("text=Whole run");
   await page.click("#viewer [data-key=v]");
   await drawn(page);
-  assert.ok(span(await view()) < 2);
+  assert.ok(span(await view()) < 3);
   // A click chooses the event that is nearest, and the wheel zooms once the diagram has the focus.
   await page.click("#canvas", { position: { x: 300, y: 120 } });
   const before = await view();
@@ -145,6 +150,78 @@ test("every key and control does what the page says", async () => {
   await page.click("#theme");
   assert.notEqual(await paper(), light);
   assert.deepEqual(wrong, []);
+});
+
+/** The page of one run. */
+function page_of_run(name, ...words) {
+  execFileSync(synod, ["trace", ...words, "--page", `${name}.html`], { cwd: folder, stdio: "ignore" });
+  return join(folder, `${name}.html`);
+}
+
+/** How many pixels of the diagram have this colour of the page. */
+function pixels(page, name) {
+  return page.evaluate(name => {
+    const canvas = document.querySelector("#canvas"), pen = canvas.getContext("2d");
+    const { data } = pen.getImageData(0, 0, canvas.width, canvas.height);
+    const wanted = getComputedStyle(document.documentElement).getPropertyValue(name).match(/\w\w/g).map(it => parseInt(it, 16));
+    let count = 0;
+    for (let at = 0; at < data.length; at += 4) count += data[at + 3] > 240 && wanted.every((it, i) => Math.abs(data[at + i] - it) < 4);
+    return count;
+  }, name);
+}
+
+test("the page of a run leads with its cause, and labels its messages", async () => {
+  const { page, wrong } = await open(page_of_run("liars", "pbft", "nodes=4", "byzantine=2", "--seed", "0"));
+  const opening = await page.locator(".answer, .said").allTextContents();
+  assert.match(opening.join(" "), /durability is violated.*n1 and n3 sent a false Reply .* to client 3/);
+  assert.ok((await page.locator("#canvas").boundingBox()).y < 520, "the diagram begins on the first screen");
+  const causes = await page.locator("#causes li").allTextContents();
+  assert.equal(causes.filter(cause => /client 3: Reply .* false$/.test(cause)).length, 2);
+  assert.equal(+await page.getAttribute("#stage", "data-labels"), causes.length);
+  assert.ok(await pixels(page, "--synod-series-4") > 500, "lies have their own colour");
+  assert.doesNotMatch(await page.innerText("main"), /\bn7\b|[{}]/);
+
+  await page.locator("#causes button").last().click();
+  assert.match(await page.textContent("#detail"), /client 3 receives from n1: Reply/);
+  assert.deepEqual(wrong, []);
+});
+
+test("an election can be stepped and played", async () => {
+  const { page, wrong } = await open(page_of_run("election", "raft", "crash=leader", "--seed", "0"));
+  const now = () => page.getAttribute("#stage", "data-now");
+  assert.equal(await pixels(page, "--synod-series-4"), 0, "nobody lies");
+
+  const seen = [], times = [];
+  do {
+    await page.getByRole("button", { name: "Step", exact: true }).click();
+    await drawn(page);
+    times.push(await now());
+    seen.push(await page.textContent("#detail"));
+  } while (times.at(-1) && times.length < 60);
+  assert.match(seen.join(" "), /crash.*Candidate.*RequestVote.*Vote.*Leader/s);
+  assert.ok(times.slice(0, -1).every((time, i) => i === 0 || +time >= +times[i - 1]));
+
+  await page.click("#play");
+  await page.waitForFunction(() => +document.querySelector("#stage").dataset.now > 3.007);
+  await page.click("#play");
+  await drawn(page);
+  const paused = await now();
+  await drawn(page);
+  assert.equal(await now(), paused);
+  assert.deepEqual(wrong, []);
+});
+
+test("the output of a program stands beside its lanes", async () => {
+  const { page, wrong } = await open(page_of_run("store", resolve(__dirname, "../../programs/examples/store.toml")));
+  assert.match(await page.textContent("#lines"), /n0: recovered 0 keys.*n0: recovered \d+ keys/);
+  const [lanes, output] = [await page.locator("#stage").boundingBox(), await page.locator("#output").boundingBox()];
+  assert.ok(output.x >= lanes.x + lanes.width && output.y < lanes.y + 50);
+  assert.deepEqual(wrong, []);
+});
+
+test("the pictures of the manual can be made", () => {
+  execFileSync(process.execPath, [join(__dirname, "screenshots.cjs"), folder], { stdio: "ignore" });
+  for (const name of ["report.png", "viewer.png"]) assert.ok(readFileSync(join(folder, name)).length > 20000, name);
 });
 
 const REGIONS = `protocol = ["raft", "multi-paxos"]

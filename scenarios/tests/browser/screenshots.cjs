@@ -1,4 +1,4 @@
-// Makes the manual's screenshots of the report and the run viewer: node scenarios/tests/browser/screenshots.cjs
+// Makes the manual's screenshots of the report and the run viewer: node scenarios/tests/browser/screenshots.cjs [FOLDER]
 //
 // Needs `npm ci` in this folder, Chromium, and a built `synod`, which SYNOD may name.
 "use strict";
@@ -10,7 +10,7 @@ const { chromium } = require("playwright-core");
 
 const root = resolve(__dirname, "../../..");
 const synod = process.env.SYNOD ?? join(root, "target/debug/synod");
-const gallery = join(root, "reports/gallery");
+const gallery = process.argv[2] ?? join(root, "reports/gallery");
 
 async function main() {
   const folder = mkdtempSync(join(tmpdir(), "synod-screenshots-"));
@@ -25,12 +25,13 @@ async function main() {
     await open_report("raft", "crash=leader");
     await page.screenshot({ path: join(gallery, "report.png") });
 
-    await open_report("voting/two-liars-split");
-    await page.locator("details:has(#canvas)").evaluateAll(all => all.forEach(part => part.open = true));
-    await page.getByRole("button", { name: "Whole run" }).click();
-    await page.locator("#canvas").evaluate(canvas => canvas.scrollIntoView({ block: "center" }));
-    await page.waitForFunction("document.querySelector('#canvas').width > 300");
-    await page.screenshot({ path: join(gallery, "viewer.png") });
+    // The command of the README.
+    execFileSync(synod, ["trace", "pbft", "nodes=4", "byzantine=2", "--open"], { cwd: folder, stdio: "ignore" });
+    await page.goto(`file://${folder}/results/pbft-seed-0.html`);
+    await page.waitForFunction("document.querySelector('#stage').dataset.labels");
+    const legend = await page.locator(".stage + .note").boundingBox();
+    const clip = { x: 0, y: 0, width: 1000, height: legend.y + legend.height + 8 };
+    await page.screenshot({ path: join(gallery, "viewer.png"), fullPage: true, clip });
   } finally {
     await browser.close();
     rmSync(folder, { recursive: true });

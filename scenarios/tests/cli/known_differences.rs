@@ -158,14 +158,26 @@ fn a_limit_beyond_every_difference_is_decided() {
     check(&sample(
         2,
         [
-            ("kafka crash=leader rto<60s", 0, "kafka preset measured in this case"),
+            (
+                "kafka crash=leader rto<60s",
+                0,
+                "kafka preset compared with a real cluster in this set-up",
+            ),
             ("kafka crash=leader request.timeout.ms=30000 rto<35s", 0, "Limit met"),
             ("kafka crash=leader failover<15s", 0, "Limit met"),
             ("kafka crash=n1 rto<15s", 0, "Limit met"),
             ("kafka kill=leader for=60s rto<15s", 0, "Limit met"),
             ("kafka wipe=all rpo=0", 12, "every copy of some data is lost"),
-            ("etcd crash=leader rto<10s", 0, "etcd preset measured in this case"),
-            ("cockroachdb crash=leader rto<10s", 0, "cockroachdb preset never measured"),
+            (
+                "etcd crash=leader rto<10s",
+                0,
+                "etcd preset compared with a real cluster in this set-up",
+            ),
+            (
+                "cockroachdb crash=leader rto<10s",
+                0,
+                "cockroachdb preset never compared with a real cluster",
+            ),
             ("kafka crash=leader rto<5s", 12, "max rto"),
         ],
     ));

@@ -34,6 +34,7 @@ mod driver;
 mod durable;
 mod evidence;
 mod examples;
+mod explained;
 mod explore;
 mod exports;
 mod extra_runs;

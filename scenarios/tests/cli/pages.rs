@@ -248,7 +248,7 @@ fn what_a_page_leads_to_is_there() {
 #[test]
 fn the_contents_name_every_page() {
     let named: Vec<PathBuf> = links("docs/README.md").into_iter().map(|(file, _)| file).collect();
-    let reference = GENERATED.iter().map(|(file, ..)| (*file).to_owned());
+    let reference = GENERATED.iter().map(|(file, ..)| *file).chain([COMMANDS]).map(str::to_owned);
     for page in pages().into_iter().chain(reference).filter(|page| page.starts_with("docs/")) {
         assert!(page == "docs/README.md" || named.contains(&PathBuf::from(&page)), "{page}");
     }
@@ -369,7 +369,8 @@ fn the_commands_that_build_run() {
 }
 
 /// The generated pages: each with its opening and the lists that it consists of.
-const GENERATED: [(&str, &str, &[&str]); 5] = [
+const GENERATED: [(&str, &str, &[&str]); 6] = [
+    ("docs/reference/glossary.md", "# Glossary", &["glossary"]),
     (
         "docs/reference/faults.md",
         "# Faults",
@@ -393,6 +394,34 @@ fn the_generated_pages_are_what_the_lists_say() {
         );
         expect_file![root().join(file)].assert_eq(&page);
     }
+}
+
+const COMMANDS: &str = "docs/reference/commands.md";
+
+#[test]
+fn the_page_of_commands_is_their_help() {
+    let desk = Desk::new("generated-commands");
+    let help = |words: &[&str]| {
+        let output = desk.command(words).env("COLUMNS", "100").output().expect("the help").stdout;
+        let output = String::from_utf8(output).expect("text");
+        Vec::from_iter(output.trim_end().lines().map(str::trim_end)).join("\n")
+    };
+    let overview = help(&["help", "--all"]);
+    let mut page = format!(
+        "# Commands\n\nWritten by `synod … --help`; a test keeps it fresh. [Command-line syntax](../command-line.md) \
+         explains the words that follow a command.\n\n```text\n{overview}\n```\n"
+    );
+
+    let (_, list) = overview.split_once("Commands:\n").expect("a list of commands");
+    let rows = list.lines().take_while(|row| !row.is_empty()).filter(|row| !row.starts_with("   "));
+    for name in rows.filter_map(|row| row.split_whitespace().next()).filter(|it| *it != "help") {
+        let words: &[&str] = if name == "maelstrom" { &[name, "test"] } else { &[name] };
+        let own = help(&[words, &["--help"]].concat());
+        // The options of all commands stand once, above.
+        let own = own.split("\n      --format <FORMAT>").next().expect("a part").trim_end();
+        page += &format!("\n## {name}\n\n```text\n{own}\n```\n");
+    }
+    expect_file![root().join(COMMANDS)].assert_eq(&page);
 }
 
 #[test]

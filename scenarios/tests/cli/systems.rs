@@ -178,7 +178,7 @@ fn an_answer_with_a_preset_says_what_was_measured() {
     desk.says(
         "raft like=etcd nodes=7 rate=5/s seeds=0..2",
         0,
-        "etcd preset measured in other cases",
+        "etcd preset compared with a real cluster, but not in this set-up",
     );
 
     if !is_whole_range() {
@@ -262,8 +262,7 @@ fn signals_and_shared_timers_have_their_own_names() {
         ("cometbft rate=2/s", "Pause", "Flush("),
         ("memberlist nodes=3", "Unreached(0)", "Gossip"),
     ] {
-        let timers =
-            desk.says(&format!("trace {words} --seed 1 --kind timer --to 3s"), 0, purpose).out;
+        let timers = desk.says(&format!("trace {words} --seed 1 --kind timer"), 0, purpose).out;
         assert!(!timers.contains(shared), "{timers}");
     }
 }

@@ -30,6 +30,34 @@ pub struct ServiceRecord {
     pub is_of_writes: bool,
     /// When each read was answered, and whether it was stale; in order.
     pub reads: Vec<(Time, bool)>,
+    /// Each request with its outcome, in the order of their starts. Empty for a service that is a state.
+    pub waits: Vec<RequestWait>,
+}
+
+/// How long one request waited, and for what.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct RequestWait {
+    /// From when its latency counts.
+    pub from: Time,
+    /// When its answer came, or its client gave up, or the run ended.
+    pub to: Time,
+    /// What came of it.
+    pub outcome: RequestOutcome,
+}
+
+/// What came of a request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum RequestOutcome {
+    /// It succeeded.
+    Answered,
+    /// It was refused, so it had no effect.
+    Refused,
+    /// It was acknowledged, but its write was lost later.
+    Lost,
+    /// No answer came that counts, so its client cannot know whether it had an effect.
+    Unknown,
 }
 
 /// What some of the clients experienced.
@@ -90,9 +118,14 @@ impl ServiceRecord {
         outages::follow(&mut tracker, waits);
         let [tracker] = tracker;
 
+        let mut waits = Vec::new();
+        for &(from, answered) in &requests {
+            let outcome = answered.map_or(RequestOutcome::Unknown, |_| RequestOutcome::Answered);
+            waits.push(RequestWait { from, to: answered.unwrap_or(end), outcome });
+        }
         let requests =
             requests.iter().map(|(asked, answered)| (*asked, answered.is_some())).collect();
         let connected = Side { outages: tracker.finish(end, end).all, requests };
-        Self { connected, span, ..Self::default() }
+        Self { connected, span, waits, ..Self::default() }
     }
 }

@@ -11,7 +11,7 @@ use self::deadlines::Deadlines;
 use self::groups::{Among, longest};
 use crate::checking::gauge::Measure;
 use crate::checking::service::outages::{Fate, FaultSpan, Wait};
-use crate::checking::service::{Outage, ServiceRecord};
+use crate::checking::service::{Outage, RequestWait, ServiceRecord};
 use crate::kernel::clients::{Clients, Recorded};
 use crate::kernel::sides::Sides;
 use crate::values::time::{Duration, Time};
@@ -154,6 +154,8 @@ impl Record<'_> {
             let [_, last] = record.span.get_or_insert([asked; 2]);
             *last = over.unwrap_or(asked).max(*last);
             record.is_of_writes |= fate == Fate::ReadLocally;
+            let (from, to) = (request.wait.measured, over.or(request.left).unwrap_or(self.end));
+            record.waits.push(RequestWait { from, to, outcome: request.outcome });
             if let Some(is_served) = request.is_served.filter(|_| self.weight(&request).is_some()) {
                 let side = if self.is_cut_off(&request) {
                     &mut record.cut_off

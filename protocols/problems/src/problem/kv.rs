@@ -303,10 +303,12 @@ impl Problem for Kv {
         step::STARVATION,
         Harm::new("stale reads", Count::Share("stale_reads_ratio"), "{} of the reads were stale"),
         Harm::new(
-            "stale or lost writes",
+            "non-linearizable answers",
             Count::Violations(&[LINEARIZABILITY]),
-            "Clients saw stale or lost writes",
+            "Clients got answers that are not linearizable",
         )
+        // Lost writes and stale reads say which answers these were.
+        .as_fallback()
         .or_absent("No client saw a stale or lost write")
         .or_unchecked("Linearizability was not checked"),
         Harm::new(

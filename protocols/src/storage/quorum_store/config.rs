@@ -351,9 +351,14 @@ impl Config {
         {
             let kind = if self.sloppy { "a sloppy quorum" } else { "this store" };
             let reason = format!(
-                "{kind} with N = {copies}, R = {read_quorum}, W = {write_quorum} and {:?} \
+                "{kind} with N = {copies}, R = {read_quorum}, W = {write_quorum} and {} \
                  versions does not promise {claim}: remove `claim`{}",
-                self.versions,
+                match self.versions {
+                    Versions::Vector => "vector",
+                    Versions::WallClock => "wall-clock",
+                    Versions::CoordinatorClock => "coordinator-clock",
+                    Versions::Counter => "counter",
+                },
                 if claim == LINEARIZABILITY {
                     ", or use kind = \"abd\""
                 } else if read_quorum + write_quorum <= copies {

@@ -8,7 +8,7 @@ use crate::plot::hatching::Fill;
 use crate::plot::label;
 use crate::plot::legend::Legend;
 use crate::plot::palette::{ALARM, GRID, INK, MUTED, SERIES_MAX};
-use crate::plot::sheet::{Anchor, Drawn, LINE, MARGIN, NARROW, Rect, SMALL, Sheet};
+use crate::plot::sheet::{Anchor, Drawn, LINE, MARGIN, NARROW, Rect, SMALL, Sheet, circle};
 use crate::stats::is_share;
 
 /// The most rows that are drawn.
@@ -102,6 +102,12 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Form<'_> {
         let names: Vec<&String> = omitted.iter().map(|it| &it.name).collect();
         caption += &format!(" Not drawn: {}.", listed(&names));
     }
+    let spreads = drawn.iter().flat_map(|it| &it.values).filter(|it| !it.spread.is_empty());
+    match spreads.map(|it| it.runs > it.spread.len() as u64).max() {
+        Some(true) => caption += " Dots: runs at even ranks, from the lowest to the highest.",
+        Some(false) => caption += " Dots: single runs.",
+        None => {}
+    }
     if has_intervals {
         caption += " Whiskers: 95 % confidence intervals, where the runs differ.";
     }
@@ -159,7 +165,8 @@ pub(super) fn side_by_side<'a>(
 
 /// Where the mark of a value ends.
 fn reach(value: &Value) -> f64 {
-    value.interval.map_or(0.0, |[_, hi]| hi).max(value.value.unwrap_or(0.0))
+    let last_run = value.spread.last().copied().unwrap_or(0.0);
+    value.interval.map_or(0.0, |[_, hi]| hi).max(value.value.unwrap_or(0.0)).max(last_run)
 }
 
 impl<'a> Panel<'a> {
@@ -205,12 +212,21 @@ impl<'a> Panel<'a> {
                 let bar =
                     Rect { left: rect.left, top: top + 1.0, right, bottom: top + thickness - 1.0 };
                 if right > rect.left {
-                    let opacity = if value.is_censored { 0.35 } else { fill.opacity };
+                    // Dots show only on a pale bar.
+                    let is_pale = value.is_censored || !value.spread.is_empty();
+                    let opacity = if is_pale { fill.opacity.min(0.35) } else { fill.opacity };
                     Fill { opacity, ..*fill }.paint(sheet, bar)?;
                 }
                 if value.is_censored {
                     sheet.hatch(bar)?;
                     sheet.censor_mark((right + 2.0, y), fill.colour)?;
+                }
+                for (rank, run) in value.spread.iter().enumerate() {
+                    // Neighbours in value take turns in height, so that they hide each other less.
+                    let offset = ((rank * 2 % 5) as f64 - 2.0) * (thickness - 8.0) / 4.0;
+                    let dot =
+                        Vec::from_iter(circle((x(*run), y + offset), 2.2).into_iter().step_by(3));
+                    sheet.fill(&dot, fill.colour, 0.9)?;
                 }
                 if let Some(ends) = value.interval {
                     sheet.line(&ends.map(|end| (x(end), y)), INK, 1.2)?;

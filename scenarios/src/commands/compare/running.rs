@@ -162,7 +162,7 @@ impl Ran {
             let summary = Summary::of(findings);
             self.statuses[place] = summary.status;
             self.conclusions.push(Concluded::of(&self.sides[place].label, &summary));
-            self.observed[place] = Observed::of(findings);
+            self.observed[place] = Observed::of(findings, &self.sides[place]);
         }
         self.curves = saturation::curves(plan.whole(), &runs.aggregates);
         self.events = runs.events.iter().sum();

@@ -86,7 +86,7 @@ pub(super) fn explain(
             &format!("Drawn settings that it also has: {}.", necessity.other_settings.join(" ")),
         );
     }
-    for part in [screen, story::told(small, &run.outcome, &explained).0] {
+    for part in [screen, story::told(small, &run.outcome, &explained, terminal.is_verbose()).0] {
         terminal.line("")?;
         part.print(terminal)?;
     }

@@ -50,8 +50,11 @@ pub(super) fn human(entry: &Entry, verbose: bool) -> Vec<String> {
 /// The column at which `explain` begins the meaning of a key.
 const MEANING_COLUMN: usize = 33;
 
+/// The most keys of the short form, which is to fit on a screen.
+const MOST_KEYS: usize = 20;
+
 /// A protocol for `explain`: what it guarantees, and its keys with the values that they have on the command line.
-pub(super) fn explained(entry: &Entry) -> Vec<String> {
+pub(super) fn explained(entry: &Entry, is_verbose: bool) -> Vec<String> {
     let text = format!("protocol = \"{}\"", entry.name);
     let scenario = crate::load::scenario::of_text(entry.name, &text).ok();
     let point = scenario.as_ref().and_then(|scenario| scenario.points.first());
@@ -79,6 +82,23 @@ pub(super) fn explained(entry: &Entry) -> Vec<String> {
         add("like", &entry.presets.iter().map(|it| it.name).collect::<Vec<_>>().join(", "), 12);
     }
     let settings = point.map(|point| point.resolved()).unwrap_or_default();
+    if !is_verbose {
+        // A key without a value is off, and one of the workload is shared with other protocols.
+        let words =
+            keys::of_protocol(entry).into_iter().map(|key| key.brief(&settings["protocol"]));
+        let mut words =
+            Vec::from_iter(words.map(|[word, _]| word).filter(|word| word.contains('=')));
+        let more = if words.len() > MOST_KEYS { " …" } else { "" };
+        words.truncate(MOST_KEYS);
+        if !words.is_empty() {
+            add("keys", &(words.join(" ") + more), 12);
+        }
+        let next =
+            format!("\nnext  synod explain KEY, or synod explain {} -v for all keys", entry.name);
+        lines.push(registry::typed(&next));
+        return lines;
+    }
+
     add("", "", 12);
     for (section, keys) in
         [("protocol", keys::of_protocol(entry)), ("workload", keys::of_workload(entry))]

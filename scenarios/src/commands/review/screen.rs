@@ -287,8 +287,8 @@ fn notes(grid: &Grid<'_>) -> Vec<String> {
     }
 
     if grid.request.failures.iter().copied().any(Failure::is_cut) {
-        let clients = "The clients that are cut off count only if all are, or while they are misled: \
-                       their writes are acknowledged, and then lost.";
+        let clients = "An outage is that of the clients that can reach a quorum. A client that is cut off \
+                       counts only if all clients are, or while its writes are acknowledged and then lost.";
         notes.push(
             meaning_of_cut(grid).map_or(clients.to_owned(), |cut| format!("{cut} {clients}")),
         );

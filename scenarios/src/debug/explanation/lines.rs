@@ -5,8 +5,9 @@ use sim_core::trace::{Step, StepKind};
 use super::{Explanation, Moment, Rank};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::wrapping::wrapped;
+use crate::debug::account::label::Label;
 use crate::debug::change::compact;
-use crate::debug::event::{Event, variant};
+use crate::debug::event::Event;
 use crate::load::label::with_names;
 use crate::load::point::Point;
 
@@ -23,6 +24,71 @@ const MOST_LINES: usize = 3;
 /// The most kinds of input that are named as folded.
 const MOST_FOLDED: usize = 4;
 
+/// The most moments of the short form.
+#[cfg(feature = "command-line")]
+const MOST_SHORT: usize = 16;
+
+/// The steps in words, without the fields that they changed.
+#[cfg(feature = "command-line")]
+pub(crate) fn short_lines(point: &Point, explanation: &Explanation<'_>) -> Vec<String> {
+    let mut ranked = Vec::from_iter(&explanation.moments);
+    ranked.sort_by_key(|moment| std::cmp::Reverse((moment.rank, moment.place)));
+    let is_kept = |moment: &Moment<'_>| {
+        moment.rank >= Rank::Turn
+            || ranked.iter().take(MOST_SHORT).any(|it| it.place == moment.place)
+    };
+
+    let (mut lines, mut left_out) = (vec![format!("{:>10}", "seconds")], 0);
+    for moment in &explanation.moments {
+        left_out += moment.left_out;
+        if !is_kept(moment) {
+            left_out += 1;
+            continue;
+        }
+        if left_out > 0 {
+            lines.push(format!("{:>10}  {} more", "…", std::mem::take(&mut left_out)));
+        }
+
+        let steps = Vec::from_iter(moment.steps.iter().map(in_words));
+        let plain = Moment { steps: &steps, ..*moment };
+        let mut words = vec![describe(point, &steps[0])];
+        words.extend(outputs(point, &plain).into_iter().filter(|it| !it.starts_with("Marked")));
+        let text = with_names(point, &clean(&fitted(&words, ROOM * MOST_LINES)));
+        let text = text.replace(" (", "(").replace('(', " (");
+        let mut margin = margin(moment);
+        for line in wrapped(&text, "  ", ROOM) {
+            lines.push(format!("{:MARGIN$}{}", std::mem::take(&mut margin), clipped(&line, ROOM)));
+        }
+    }
+    lines.push(String::new());
+    lines.push(
+        "✗: where the violation showed. -v adds the fields that each step changed.".to_owned(),
+    );
+    lines
+}
+
+/// A step with a label in place of the `Debug` text of its value.
+#[cfg(feature = "command-line")]
+fn in_words(step: &Step) -> Step {
+    use crate::debug::account::label::with_plain_sets;
+    let what = match (step.kind, Event::of(step)) {
+        (_, Event::Leader { .. }) | (StepKind::Lose, _) => return step.clone(),
+        (StepKind::Fault, _) => with_plain_sets(&step.what),
+        (_, Event::Request { op, text } | Event::Indication { op: Some(op), text }) => {
+            format!("{op} {}", Label::of(text).long())
+        }
+        _ if step.what.starts_with("log: ") => return step.clone(),
+        _ => Label::of(&step.what).long(),
+    };
+    Step { what, ..step.clone() }
+}
+
+/// The time of a moment, with a mark if it is the violating one.
+fn margin(moment: &Moment<'_>) -> String {
+    let mark = if moment.rank == Rank::Violating { '✗' } else { ' ' };
+    format!("{mark}{:>9.4}", moment.steps[0].at.as_millis_f64() / 1e3)
+}
+
 pub(crate) fn lines(point: &Point, explanation: &Explanation<'_>) -> Vec<String> {
     let mut lines = vec![format!("{:>10}", "seconds")];
     for moment in &explanation.moments {
@@ -30,8 +96,7 @@ pub(crate) fn lines(point: &Point, explanation: &Explanation<'_>) -> Vec<String>
             lines.push(format!("{:>10}  {} more", "…", moment.left_out));
         }
         let most = ROOM * MOST_LINES * if moment.rank >= Rank::Cited { 2 } else { 1 };
-        let mark = if moment.rank == Rank::Violating { '✗' } else { ' ' };
-        let mut margin = format!("{mark}{:>9.4}", moment.steps[0].at.as_millis_f64() / 1e3);
+        let mut margin = margin(moment);
 
         let input = vec![describe(point, &compacted(&moment.steps[0]))];
         let changes =
@@ -97,7 +162,7 @@ fn outputs(point: &Point, moment: &Moment<'_>) -> Vec<String> {
                 let message = if has_lie || moment.rank == Rank::Violating {
                     compact(&step.what)
                 } else {
-                    variant(&step.what).to_owned()
+                    Label::of(&step.what).name
                 };
                 match sent.iter_mut().find(|(known, _)| *known == message) {
                     Some((_, receivers)) => receivers.push(ends.to.to_string()),

@@ -42,10 +42,22 @@ impl Record {
         record
     }
 
+    /// The known steps until the violation, without their changes.
+    pub(crate) fn unwatched(known: &[Step], violation: &ViolationEvent) -> Self {
+        Self { steps: until(known, violation).to_vec(), ..Self::default() }
+    }
+
+    pub(crate) fn steps(&self) -> &[Step] {
+        &self.steps
+    }
+
+    pub(crate) const fn ends_with_violation(&self) -> bool {
+        self.ends_with_violation
+    }
+
     fn until_found(point: &Point, seed: u64, known: &[Step], violation: &ViolationEvent) -> Self {
-        let known = &known[..known
-            .partition_point(|step| step.at <= violation.at && step.kind != StepKind::Violation)];
-        let unwatched = || Self { steps: known.to_vec(), ..Self::default() };
+        let known = until(known, violation);
+        let unwatched = || Self::unwatched(known, violation);
         // The state of a program is in its own process.
         if !point.simulation.is_repeatable() || point.simulation.slowness() > 1 {
             return unwatched();
@@ -75,6 +87,10 @@ impl Record {
             .extend(known[end..].iter().filter(|step| step.event <= last).cloned());
         recorder.record
     }
+}
+
+fn until<'a>(steps: &'a [Step], violation: &ViolationEvent) -> &'a [Step] {
+    &steps[..steps.partition_point(|it| it.at <= violation.at && it.kind != StepKind::Violation)]
 }
 
 /// The events to watch. A checker of histories may object long after the steps that it cites, and then those matter more

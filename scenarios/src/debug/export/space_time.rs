@@ -11,9 +11,12 @@ use sim_core::outcome::Outcome;
 use sim_core::time::Time;
 use sim_core::trace::{NodeState, Step, Trace};
 
+use crate::debug::account::label::{Label, with_plain_sets};
+use crate::debug::account::{self, Account, altered, printed};
 use crate::debug::event::{Event, Injected};
 use crate::debug::export::message::{Fate, messages};
 use crate::debug::export::witness::named;
+use crate::load::label::with_names;
 use crate::load::point::Point;
 
 /// The most steps of a run that are shown: some 200,000 messages.
@@ -41,11 +44,21 @@ pub struct Run<'a> {
 #[derive(Serialize)]
 struct Document<'a> {
     lanes: Vec<String>,
+    /// The name of each lane's node in a text.
+    names: Vec<String>,
+    /// The sentences of the account.
+    story: &'a [String],
+    /// The messages of the account: the place of each, its kind, and its kind with its fields.
+    causes: Vec<(usize, String, String)>,
+    /// The step with which the account ends; -1 for none.
+    last: i64,
+    /// The steps in which programs print, each with its line.
+    output: Vec<(usize, &'a str)>,
     end: u64,
     texts: Vec<&'a str>,
     steps: Steps,
     messages: Messages,
-    faults: Vec<(u64, Option<u64>, &'a str)>,
+    faults: Vec<Fault>,
     /// Lane, time, role and term.
     roles: Vec<(usize, u64, &'static str, u64)>,
     violations: Vec<Violation<'a>>,
@@ -75,6 +88,8 @@ struct Messages {
     ended: Vec<i64>,
     /// 0 delivered, 1 lost, 2 on its way.
     fate: Vec<u8>,
+    /// 1 for a lie, or for what the network has corrupted.
+    altered: Vec<u8>,
     text: Vec<usize>,
 }
 
@@ -82,45 +97,87 @@ struct Messages {
 struct Violation<'a> {
     at: u64,
     property: &'a str,
-    witness: &'a str,
+    witness: String,
     held: bool,
     /// The steps that the checker used.
     steps: Vec<usize>,
 }
+
+/// Start, end, name, the lanes of its nodes unless it affects all, and whether it makes them Byzantine.
+type Fault = (u64, Option<u64>, String, Option<Vec<usize>>, bool);
 
 type Change = (String, Option<String>, String);
 
 impl Run<'_> {
     /// The run as JSON, or so many of its steps around what matters.
     pub fn document(&self, most: usize) -> String {
+        let mut account = Account::of(self.point, self.outcome, &self.trace.steps);
+        if let Some(violation) = self.outcome.first_violation() {
+            let witness = with_names(self.point, &with_plain_sets(&violation.witness));
+            account.sentences.insert(0, format!("{} is violated: {witness}.", violation.property));
+        }
+        self.with_account(&account, most)
+    }
+
+    /// The name of a fault in a picture.
+    pub(crate) fn fault_name(point: &Point, label: &str) -> String {
+        let is_lie = matches!(label.strip_prefix("corrupt "), Some(rest) if !rest.contains('→'));
+        let label =
+            if is_lie { label.replacen("corrupt", "Byzantine", 1) } else { label.to_owned() };
+        with_names(point, &label)
+    }
+
+    pub(crate) fn with_account(&self, account: &Account, most: usize) -> String {
         let (steps, outcome) = (&self.trace.steps, self.outcome);
         let used: Vec<Vec<usize>> = outcome
             .breaches
             .iter()
             .map(|breach| named(steps, &breach.witness).into_iter().collect())
             .collect();
-        let around = used.first().and_then(|used| used.last()).copied();
+        let last =
+            account.last_event.and_then(|event| steps.iter().rposition(|it| it.event == event));
+        let around = last.or_else(|| used.first().and_then(|used| used.last()).copied());
         let shown = window((steps.len(), most), around);
         let lanes = self.lanes();
         let violations = outcome.breaches.iter().zip(&used).map(|(breach, used)| Violation {
             at: breach.at.as_nanos(),
             property: breach.property,
-            witness: &breach.witness,
+            witness: with_names(self.point, &breach.witness),
             held: breach.assumptions_held,
             steps: used.iter().filter(|at| shown.contains(at)).map(|at| at - shown.start).collect(),
         });
         let faults = outcome.strikes.iter().map(|strike| {
-            (strike.at.as_nanos(), strike.ended.map(Time::as_nanos), strike.label.as_str())
+            let injected = Injected::of(&strike.label);
+            let is_lie = matches!(injected, Injected::Byzantine(_));
+            let struck = match injected {
+                Injected::Down(nodes) | Injected::Pause(nodes) | Injected::Byzantine(nodes) => {
+                    Some(nodes)
+                }
+                Injected::Other { nodes, .. } => nodes,
+                _ => None,
+            };
+            let struck = struck.map(|nodes| nodes.iter().map(|node| lane(&lanes, node)).collect());
+            let name = Self::fault_name(self.point, &with_plain_sets(&strike.label));
+            (strike.at.as_nanos(), strike.ended.map(Time::as_nanos), name, struck, is_lie)
         });
         let tables = || {
             let mut texts = Texts::default();
-            let told = told(steps, &shown, &lanes, &mut texts);
+            let told = told(steps, &shown, (&lanes, account), &mut texts);
             (told, columns(&steps[shown.clone()], &lanes, &mut texts), texts)
         };
         // The states come from runs of their own.
         let states = || self.states(&shown, used.first().map_or(&[], Vec::as_slice), &lanes);
-        let (states, (messages, columns, texts)) = rayon::join(states, tables);
+        let (states, ((messages, causes), columns, texts)) = rayon::join(states, tables);
+        let is_machine = self.point.simulation.programs().is_some();
+        let output = steps[shown.clone()].iter().enumerate();
         let document = Document {
+            names: lanes.iter().map(|node| with_names(self.point, &node.to_string())).collect(),
+            story: &account.sentences,
+            causes,
+            last: last.map_or(-1, |last| (last - shown.start) as i64),
+            output: output
+                .filter_map(|(at, step)| Some((at, printed(step, is_machine)?)))
+                .collect(),
             steps: columns,
             messages,
             end: outcome.ended.as_nanos().max(steps.last().map_or(0, |step| step.at.as_nanos())),
@@ -145,16 +202,14 @@ impl Run<'_> {
         (0..=last.max(self.point.cluster().n - 1)).map(NodeId).collect()
     }
 
-    /// A node for people: `n2 eu`, or `c0` for a client.
+    /// A node with its region, as in `n2 eu`.
     fn name(&self, node: NodeId) -> String {
-        let setup = self.point.simulation.setup();
-        if let Some(client) = self.point.cluster().client_at(node) {
-            return client.to_string();
-        }
+        let (setup, name) =
+            (self.point.simulation.setup(), with_names(self.point, &node.to_string()));
         let mut regions = setup.network.regions.iter();
         match regions.find(|(_, nodes)| nodes.contains(&node)) {
-            Some((region, _)) => format!("{node} {region}"),
-            None => node.to_string(),
+            Some((region, _)) => format!("{name} {region}"),
+            None => name,
         }
     }
 
@@ -165,6 +220,10 @@ impl Run<'_> {
         used: &[usize],
         lanes: &[NodeId],
     ) -> Vec<(u64, usize, Vec<Change>)> {
+        // The state of a program is in its own process.
+        if !self.point.simulation.is_repeatable() || self.point.simulation.programs().is_some() {
+            return Vec::new();
+        }
         let steps = &self.trace.steps;
         let event = |place: Option<usize>| place.and_then(|at| steps.get(at)).map(|it| it.event);
         let seen = self.outcome.first_violation().map(|breach| breach.at);
@@ -197,15 +256,15 @@ impl Run<'_> {
     }
 }
 
-/// The messages that begin or end in the steps that are shown.
+/// The messages that begin or end in the steps that are shown, and the labels of those that the account has.
 fn told<'a>(
     steps: &'a [Step],
     shown: &Range<usize>,
-    lanes: &[NodeId],
+    (lanes, account): (&[NodeId], &Account),
     texts: &mut Texts<'a>,
-) -> Messages {
+) -> (Messages, Vec<(usize, String, String)>) {
     let place = |at: usize| if shown.contains(&at) { (at - shown.start) as i64 } else { -1 };
-    let mut told = Messages::default();
+    let (mut told, mut causes, lies) = (Messages::default(), Vec::new(), altered(steps));
     let mut all = messages(steps);
     // In the order in which they begin, so that a window of time is a range of them.
     all.sort_by_key(|message| message.send.or(message.end));
@@ -214,6 +273,12 @@ fn told<'a>(
         if sent < 0 && ended < 0 {
             continue;
         }
+        let key = message.send.or(message.end).and_then(|at| steps[at].ends).map(account::key);
+        if key.is_some_and(|key| account.causes.contains(&key)) {
+            let label = Label::of(message.what);
+            causes.push((told.from.len(), label.name.clone(), label.long()));
+        }
+        told.altered.push(u8::from(key.is_some_and(|key| lies.contains(&key))));
         told.from.push(lane(lanes, message.from));
         told.to.push(lane(lanes, message.to));
         told.sent.push(sent);
@@ -225,7 +290,7 @@ fn told<'a>(
         });
         told.text.push(texts.place(message.what));
     }
-    told
+    (told, causes)
 }
 
 /// Of how many events the states are kept, if they are like these.

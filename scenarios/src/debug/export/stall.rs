@@ -59,11 +59,27 @@ fn grouped<'a>(messages: impl Iterator<Item = (NodeId, NodeId, &'a str)>) -> Vec
     all
 }
 
+fn sent(step: &Step) -> Option<(NodeId, NodeId, &str)> {
+    step.ends
+        .filter(|ends| step.kind == StepKind::Send && ends.from != ends.to)
+        .map(|ends| (ends.from, ends.to, &*step.what))
+}
+
+fn since_last_fault(steps: &[Step]) -> &[Step] {
+    &steps[steps.iter().rposition(|step| step.kind == StepKind::Fault).unwrap_or(0)..]
+}
+
+/// What was sent several times since the last fault, the most frequent first.
+pub(crate) fn repeated(steps: &[Step]) -> Vec<Traffic> {
+    let mut repeated = grouped(since_last_fault(steps).iter().filter_map(sent));
+    repeated.retain(|traffic| traffic.count > 2 * traffic.to.len());
+    repeated
+}
+
 impl Stall {
     pub(crate) fn of(point: &Point, seed: u64, steps: &[Step], found: Time) -> Self {
         let steps = &steps[..steps.partition_point(|step| step.at <= found)];
-        let calm =
-            &steps[steps.iter().rposition(|step| step.kind == StepKind::Fault).unwrap_or(0)..];
+        let calm = since_last_fault(steps);
         let waiting = |node: NodeId| {
             let own =
                 |kind: StepKind| move |step: &&Step| step.node == Some(node) && step.kind == kind;
@@ -97,11 +113,6 @@ impl Stall {
                     .map(|step| (step.words(), step.at)),
             }
         };
-        fn sent(step: &Step) -> Option<(NodeId, NodeId, &str)> {
-            step.ends
-                .filter(|ends| step.kind == StepKind::Send && ends.from != ends.to)
-                .map(|ends| (ends.from, ends.to, &*step.what))
-        }
         // A step that loses a message names its ends and the event of its sending, and not always the message.
         let by_event: BTreeMap<_, _> = steps
             .iter()
@@ -109,11 +120,9 @@ impl Stall {
             .collect();
         let lost =
             steps.iter().filter(|step| step.kind == StepKind::Lose).filter_map(|step| step.ends);
-        let mut repeated = grouped(calm.iter().filter_map(sent));
-        repeated.retain(|traffic| traffic.count > 2 * traffic.to.len());
         Self {
             nodes: (0..point.cluster().n.min(NODES)).map(NodeId).map(waiting).collect(),
-            repeated,
+            repeated: repeated(steps),
             lost: grouped(
                 lost.filter_map(|ends| by_event.get(&(ends.sent, ends.from, ends.to)).copied()),
             ),

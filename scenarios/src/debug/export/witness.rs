@@ -65,6 +65,12 @@ fn words(witness: &str) -> Vec<&str> {
     witness.split([' ', ',', ';', '(', ')', ':', '→', '|']).collect()
 }
 
+/// The nodes that a witness names.
+pub(crate) fn nodes(witness: &str) -> BTreeSet<NodeId> {
+    let words = witness.split(|letter: char| !letter.is_alphanumeric());
+    words.filter(|word| word.starts_with('n')).filter_map(|word| word.parse().ok()).collect()
+}
+
 /// The operations of a witness that are looked up.
 pub(crate) fn operations(witness: &str) -> Vec<&str> {
     let mut operations: Vec<&str> = Vec::new();

@@ -4,11 +4,10 @@
 //! events. So the case is run once more without each.
 
 use records::guard::guarded;
-use serde_json::Value as Json;
 use sim_core::outcome::Verdict;
 
 use super::{Finding, Search};
-use crate::base::key;
+use crate::debug::account::without_fault;
 use crate::debug::shrink::Failure;
 use crate::load::label;
 use crate::load::point::{self, Point, at};
@@ -32,8 +31,8 @@ impl Search<'_> {
         let mut necessity = Necessity::default();
         let Some(kept) = &finding.kept else { return necessity };
         let document = small.resolved();
-        let passes = |document| {
-            let Ok(point) = point::build("", document, Vec::new()) else { return false };
+        let passes = |point: Option<Point>| {
+            let Some(point) = point else { return false };
             let outcome = kept
                 .shrunk
                 .failure
@@ -45,11 +44,7 @@ impl Search<'_> {
 
         let faults = &small.simulation.setup().faults;
         for (place, spec) in faults.iter().enumerate().take(MOST_FAULTS) {
-            let mut without = document.clone();
-            if let Json::Array(faults) = &mut without[key::FAULT.path] {
-                faults.remove(place);
-            }
-            if passes(point::settings(&without)) {
+            if passes(without_fault(small, place)) {
                 necessity.faults.push(spec.fault.to_string());
             }
         }
@@ -66,7 +61,7 @@ impl Search<'_> {
             let mut without = point::settings(&document);
             let is_needed = point::apply(&[(path.clone(), own.map(point::settings))], &mut without)
                 .is_ok()
-                && passes(without);
+                && passes(point::build("", without, Vec::new()).ok());
             let list =
                 if is_needed { &mut necessity.settings } else { &mut necessity.other_settings };
             list.push(format!("{}={}", label::key(small, path), point::text(drawn)));

@@ -7,6 +7,7 @@ use sim_core::time::Duration;
 
 use super::sides::{self, Concluded, grouped};
 use super::{difference, unequal};
+use crate::base::diagnostic::{clean, clipped};
 use crate::base::key;
 use crate::base::numbers::{and, capitalised};
 use crate::findings::columns::{Cell, NO_OUTAGE};
@@ -38,7 +39,8 @@ pub(super) fn sentences(compared: &Compared<'_>, conclusions: &[Concluded]) -> V
 fn verdicts(compared: &Compared<'_>, conclusions: &[Concluded]) -> Vec<Marked> {
     let mut all = Vec::new();
     all.extend(failures(compared, Verdict::Unsafe).map(|text| (Mark::Fail, text)));
-    all.extend(failures(compared, Verdict::Stalled).map(|text| (Mark::Fail, text)));
+    let stalls = failures(compared, Verdict::Stalled);
+    all.extend(stalls.map(|text| (Mark::Fail, text + &stall_witnesses(compared))));
     // Whether runs that checked nothing leave a side undecided is in its conclusion.
     if !conclusions.iter().all(Concluded::is_known) {
         for verdict in [Verdict::Nondeterministic, Verdict::Panicked] {
@@ -51,6 +53,20 @@ fn verdicts(compared: &Compared<'_>, conclusions: &[Concluded]) -> Vec<Marked> {
         all.push(pass(compared, conclusions));
     }
     all
+}
+
+/// What stalled, and for whom. A table of outages does not show it, since a node can fall behind while all clients are
+/// served.
+fn stall_witnesses(compared: &Compared<'_>) -> String {
+    const MOST: usize = 2;
+    let mut told = Vec::new();
+    for (name, standing) in compared.names.iter().zip(&compared.standings) {
+        if let Some((witness, seed)) = &standing.observed.stall {
+            told.push(format!(" {name}, seed {seed}, violates {}.", clipped(&clean(witness), 200)));
+        }
+    }
+    told.truncate(MOST);
+    told.concat()
 }
 
 /// The sides that have runs with this verdict, and how many.

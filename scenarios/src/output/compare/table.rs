@@ -78,7 +78,7 @@ pub(super) fn add(compared: &Compared<'_>, is_whole: bool, screen: &mut Screen) 
         shown = 1;
         by_point(compared, &all[FIXED])
     } else {
-        while !is_whole && shown > 2 && !table::fits(&by_side(compared, &all[..shown])) {
+        while !is_whole && shown > 2 && !table::fits_terminal(&by_side(compared, &all[..shown])) {
             shown -= 1;
         }
         by_side(compared, &all[..shown])

@@ -9,6 +9,7 @@ use super::{Block, Screen, lead};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::{amount, spoken};
 use crate::base::terminal::aligned;
+use crate::debug::account::label::with_plain_sets;
 use crate::findings::caveat::Caveat;
 use crate::findings::experience::Unserved::{CutOff, Overloaded};
 use crate::findings::experience::{Experience, Fact, aggregate_of};
@@ -72,10 +73,11 @@ fn add_verdict(point: &Point, outcome: &Outcome, mark: &str, screen: &mut Screen
             "FAIL: {} is violated after {} ({verdict}): {}.",
             breach.property,
             spoken(breach.at.as_millis_f64()),
-            clipped(
-                &clean(&with_short_times(&with_options(&breach.witness, point, outcome.seed))),
-                WITNESS
-            )
+            shortened(&clean(&with_short_times(&with_options(
+                &with_plain_sets(&breach.witness),
+                point,
+                outcome.seed
+            ))))
         ),
         (Verdict::Pass, _) => {
             format!("PASS: {name} kept its guarantees with seed {}.", outcome.seed)
@@ -95,6 +97,18 @@ fn add_verdict(point: &Point, outcome: &Outcome, mark: &str, screen: &mut Screen
         let sentence = beyond(blame(point, outcome.out_of_use), point);
         screen.say(" ", &sentence.unwrap_or_else(|| format!("Outside the fault model of {name}.")));
     }
+}
+
+/// A witness without those of its later clauses that have no room. Half a list of operations would tell nothing.
+fn shortened(witness: &str) -> String {
+    let mut clauses = witness.split("; ");
+    let mut kept = clipped(clauses.next().unwrap_or_default(), WITNESS);
+    for clause in clauses {
+        if kept.chars().count() + clause.chars().count() + 2 <= WITNESS {
+            kept += &format!("; {clause}");
+        }
+    }
+    kept
 }
 
 /// Why a failure is no bug of the protocol, where that is known.

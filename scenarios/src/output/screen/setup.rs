@@ -153,7 +153,7 @@ pub(crate) fn setup(points: &[Point], link: &str, seeds: u64) -> String {
 }
 
 /// The same for one run.
-pub(super) fn of_run(point: &Point, seed: u64) -> String {
+pub(crate) fn of_run(point: &Point, seed: u64) -> String {
     format!("{} · seed {seed}", system(std::slice::from_ref(point), ""))
 }
 

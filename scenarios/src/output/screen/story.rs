@@ -10,6 +10,7 @@ use super::{Screen, WIDTH, run, stall};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::spoken;
 use crate::base::terminal::wrapped;
+use crate::debug::account::Account;
 use crate::debug::course::longest_outage;
 use crate::debug::event::Event;
 use crate::debug::explanation::{self, Explanation, Record, describe};
@@ -44,8 +45,13 @@ struct Line {
 }
 
 /// The screen, and the options that show all steps around its most important moment.
-pub(crate) fn screen(point: &Point, outcome: &Outcome, explained: &Explained) -> (Screen, String) {
-    let (mut screen, window) = told(point, outcome, explained);
+pub(crate) fn screen(
+    point: &Point,
+    outcome: &Outcome,
+    explained: &Explained,
+    with_changes: bool,
+) -> (Screen, String) {
+    let (mut screen, window) = told(point, outcome, explained, with_changes);
     let (steps, count) = (&explained.trace.steps, explained.count);
     if !is_short(outcome, steps) {
         let is_unsafe = outcome.verdict == Verdict::Unsafe;
@@ -59,23 +65,41 @@ fn is_short(outcome: &Outcome, steps: &[Step]) -> bool {
     outcome.events <= FEW_EVENTS && steps.last().is_none_or(|step| step.event <= FEW_EVENTS)
 }
 
-/// The same without its last line.
-pub(crate) fn told(point: &Point, outcome: &Outcome, explained: &Explained) -> (Screen, String) {
-    let steps = &explained.trace.steps[..];
+/// The verdict of a run, and its account.
+pub(crate) fn opening(point: &Point, outcome: &Outcome, account: &Account) -> Screen {
     let mut screen = run::verdict(point, outcome);
-    let breach = outcome.first_violation();
-    if breach.is_none() {
+    if outcome.first_violation().is_none() {
         run::served(point, outcome).into_iter().for_each(|it| screen.say(" ", &it));
     }
+    account.sentences.iter().for_each(|sentence| screen.say(" ", sentence));
+    screen
+}
+
+/// The screen without its last line. `with_changes` adds the fields that each step of a safety violation changed.
+pub(crate) fn told(
+    point: &Point,
+    outcome: &Outcome,
+    explained: &Explained,
+    with_changes: bool,
+) -> (Screen, String) {
+    let (steps, breach) = (&explained.trace.steps[..], outcome.first_violation());
     if let Some(breach) = breach.filter(|_| outcome.verdict == Verdict::Unsafe) {
         let record = Record::of(point, outcome.seed, steps, breach);
         let explanation = Explanation::of(&record, breach);
-        screen.block(explanation::lines(point, &explanation));
+        let account = Account::of_violation(point, outcome, breach, (steps, &record));
+        let mut screen = opening(point, outcome, &account);
+        screen.block(match with_changes {
+            true => explanation::lines(point, &explanation),
+            false => explanation::short_lines(point, &explanation),
+        });
         let last = explanation.moments.last().map_or(breach.at, |moment| moment.steps[0].at);
         let last = last.as_nanos() / 1_000_000;
         return (screen, format!("--from {}ms --to {}ms", last.saturating_sub(50), last + 1));
     }
 
+    // The lines below tell the course of a run that passed.
+    let account = breach.map(|_| Account::of(point, outcome, steps)).unwrap_or_default();
+    let mut screen = opening(point, outcome, &account);
     let is_whole = is_short(outcome, steps);
     let places = if is_whole { whole(steps) } else { main_steps(outcome, steps) };
     let mut lines = outcome_lines(point, outcome, explained);

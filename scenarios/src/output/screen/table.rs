@@ -9,7 +9,7 @@ use sim_core::places::of_place;
 use super::{Block, Screen, WIDTH};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::{amount, observed, short};
-use crate::base::terminal::{SHOWN, aligned, columns};
+use crate::base::terminal::{SHOWN, aligned, columns, terminal_columns};
 use crate::findings::budget::Budget;
 use crate::findings::caveat::Caveat;
 use crate::findings::columns::{Cell, is_mean};
@@ -95,12 +95,18 @@ pub(crate) fn fits(rows: &[Vec<String>]) -> bool {
     indented(rows).iter().all(|line| columns(line) <= WIDTH)
 }
 
+/// The same for the terminal of this command, which may be wider or narrower. Nothing that is stored may depend on it.
+pub(crate) fn fits_terminal(rows: &[Vec<String>]) -> bool {
+    let width = terminal_columns().unwrap_or(WIDTH);
+    indented(rows).iter().all(|line| columns(line) <= width)
+}
+
 /// A table whose first `kept` columns name its rows. Of the others, the last ones are left out until it fits, and
 /// `…` stands for them.
 pub(crate) fn laid_out(rows: &[Vec<String>], kept: usize) -> Vec<String> {
     let mut rows = rows.to_vec();
     let mut count = rows[0].len();
-    while !fits(&rows) && count > kept.saturating_add(1) {
+    while !fits_terminal(&rows) && count > kept.saturating_add(1) {
         count -= 1;
         rows.iter_mut().for_each(|row| row.truncate(count));
         rows[0][count - 1] += " …";

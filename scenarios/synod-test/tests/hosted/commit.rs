@@ -1,4 +1,4 @@
-//! The two-phase commit of the guide.
+//! The two-phase commit.
 
 use std::collections::{BTreeMap, BTreeSet};
 

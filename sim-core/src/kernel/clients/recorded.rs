@@ -5,6 +5,7 @@ use std::collections::BinaryHeap;
 use std::collections::binary_heap::PeekMut;
 
 use super::{Clients, Operation, Stage};
+use crate::checking::service::RequestOutcome;
 use crate::checking::service::outages::{Fate, Wait};
 use crate::kernel::client_places::Place;
 use crate::values::id::{ClientId, OpId};
@@ -32,6 +33,7 @@ pub(crate) struct Recorded {
     /// Whether it was served; `None` if its deadline had not passed when the run ended or its client went away.
     pub(crate) is_served: Option<bool>,
     pub(crate) is_refused: bool,
+    pub(crate) outcome: RequestOutcome,
     /// The time until its client's next request. In a closed loop, the request stands for all of it.
     pub(crate) turn: Duration,
     pub(crate) kind: Kind,
@@ -94,6 +96,12 @@ impl Clients {
                 false => Fate::Failed,
             };
 
+            let outcome = match operation.stage {
+                Stage::Done if is_lost => RequestOutcome::Lost,
+                Stage::Done => RequestOutcome::Answered,
+                Stage::Refused => RequestOutcome::Refused,
+                _ => RequestOutcome::Unknown,
+            };
             let is_served =
                 self.is_in_time(&operation, end).map(|is_in_time| is_in_time && !is_lost);
             let left = self.left(&operation).filter(|at| *at <= end);
@@ -110,6 +118,7 @@ impl Clients {
                 left,
                 is_served,
                 is_refused,
+                outcome,
                 turn: next.since(started),
                 kind,
                 place,

@@ -1,0 +1,92 @@
+//! The page of one run: its verdict and its account, its messages, and its requests. It stands alone.
+
+use anstream::adapter::strip_str;
+use reports::page::{View, Writer};
+use reports::plot::requests::{Outcome as Drawn, Requests};
+use sim_core::outcome::Outcome;
+use sim_core::service::{RequestOutcome, ServiceRecord};
+use sim_core::time::Time;
+
+use super::screen::{self, Block, Screen};
+use crate::base::error::Error;
+use crate::base::registry;
+use crate::debug::account::Account;
+use crate::debug::account::label::with_plain_sets;
+use crate::debug::export::space_time::{MOST_STEPS, Run};
+use crate::debug::reproduce::Explained;
+use crate::load::point::Point;
+
+/// The page. `unmet` are the limits that the run has missed, and `command` or the text of its `scenario` gives it
+/// again.
+pub(crate) fn html(
+    (point, outcome, explained): (&Point, &Outcome, &Explained),
+    unmet: &[String],
+    [command, scenario]: [&str; 2],
+) -> Result<String, Error> {
+    let account = Account::of(point, outcome, &explained.trace.steps);
+    let mut opening = screen::story::opening(point, outcome, &account);
+    opening.fail_for(unmet);
+    let subject = screen::of_run(point, outcome.seed);
+    let mut page = Writer::new(&subject);
+    write_sentences(&opening, &mut page);
+
+    let run = Run { point, outcome, trace: &explained.trace };
+    let document = run.with_account(&Account { sentences: Vec::new(), ..account }, MOST_STEPS);
+    page.viewer(&[View { name: subject.clone(), note: String::new(), document }]);
+
+    let requests = requests(point, outcome, &explained.service);
+    page.picture(|frame| requests.picture(&subject, frame))?;
+
+    let mut assumed = Screen::default();
+    assumed.assume([point].into_iter());
+    for block in assumed.blocks(true) {
+        if let Block::Assumed(all) = block {
+            page.heading("What was assumed?");
+            page.list(&all);
+        }
+    }
+    page.heading("How can it be reproduced?");
+    page.command(command);
+    page.fold("The same without any other file", |page| {
+        let (program, seed) = (registry::program(), outcome.seed);
+        page.sentence(
+            "",
+            &format!("Save this as run.toml, and run: {program} trace run.toml --seed {seed}"),
+        );
+        page.file(scenario);
+    });
+    Ok(page.finish())
+}
+
+fn write_sentences(opening: &Screen, page: &mut Writer) {
+    for (place, block) in opening.blocks(true).iter().enumerate() {
+        match block {
+            Block::Sentence(mark, text) if place == 0 => page.verdict(mark, text),
+            // A stamp has the colours of the terminal.
+            Block::Sentence(mark, text) => page.sentence(mark, &strip_str(text).to_string()),
+            _ => {}
+        }
+    }
+}
+
+/// The requests of a run, for their picture.
+pub(crate) fn requests(point: &Point, outcome: &Outcome, service: &ServiceRecord) -> Requests {
+    let seconds = |time: Time| time.as_millis_f64() / 1e3;
+    let mut requests = Requests::default();
+    for wait in &service.waits {
+        let drawn = match wait.outcome {
+            RequestOutcome::Answered => Drawn::Answered,
+            RequestOutcome::Refused => Drawn::Refused,
+            RequestOutcome::Lost => Drawn::Lost,
+            _ => Drawn::Unknown,
+        };
+        requests.requests.push(([wait.from, wait.to].map(seconds), drawn));
+    }
+    for strike in &outcome.strikes {
+        let times = [strike.at, strike.ended.unwrap_or(outcome.ended)].map(seconds);
+        requests.faults.push((times, Run::fault_name(point, &with_plain_sets(&strike.label))));
+    }
+    let violation = outcome.first_violation();
+    requests.violation = violation.map(|it| (seconds(it.at), it.property.to_owned()));
+    requests
+}
