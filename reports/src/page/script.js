@@ -29,6 +29,7 @@
   const MOST_LABELS = 30;
   // The time that the view takes to play, in milliseconds, and the most lines of output that are listed.
   const PLAY = 12000, MOST_OUTPUT = 300;
+  const MOST_ROWS = 200;
   let run, from, to, chosen = -1, lane = 0, alone = false, wanted = null;
   // While the run is played or stepped, nothing after `now` is drawn.
   let now = null, playing = false, axis = warp([]);
@@ -500,6 +501,7 @@
       if (kind === DELIVER) return `${b} receives from ${a}: ${text(i)}`;
       return `lost from ${a} to ${b}: ${text(i)}`;
     }
+    if (kind === LOSE && text(i) === "is down") return `${short(run.steps.lane[i])} is down, so this is lost`;
     return `${short(run.steps.lane[i])} ${KINDS[kind]} ${text(i)}`.trim();
   }
   function lead(title, steps) {
@@ -513,7 +515,7 @@
     detail.textContent = "";
     // The account has the first.
     for (const { property, witness, held } of run.violations.slice(run.last < 0 ? 0 : 1, 2)) {
-      add(detail, "h3", "✗ " + property);
+      add(detail, "h3", (property === run.violations[0].property ? "✗ " : "Later, also violated: ") + property);
       add(detail, "p", witness);
       if (!held) add(detail, "p", "The faults were outside the fault model.");
     }
@@ -567,7 +569,12 @@
   function list() {
     const rows = $("rows"), last = before(to);
     rows.textContent = "";
-    for (let i = before(from), shown = 0; i <= last && shown < 200; i++, shown++) {
+    const start = before(from), all = [];
+    for (let i = start; i <= last; i++) if (!wanted || run.about[i] >= 0 && wanted(run.about[i])) all.push(i);
+    // A view ends with what it is about.
+    const omitted = all.splice(0, Math.max(0, all.length - MOST_ROWS)).length;
+    if (omitted) add(add(rows, "tr", ""), "td", `${omitted} earlier steps are left out. Zoom in or filter to see them.`).colSpan = 3;
+    for (const i of all) {
       const row = add(rows, "tr", "");
       for (const cell of [seconds(run.at[i]), run.event[i]]) add(row, "td", cell);
       add(add(row, "td", ""), "button", words(i)).onclick = () => choose(i);

@@ -53,12 +53,11 @@ pub(crate) fn all() -> &'static [Meaning] {
 
 /// What a property or an invariant of this protocol requires; `None` for one that a user has declared.
 pub(crate) fn requirement(name: &str, entry: &Entry) -> Option<&'static str> {
-    let (kind, owner) = match entry.properties.contains(&name) {
-        true => ("property", entry.problem),
-        false => ("invariant", entry.name),
-    };
+    let is_property = entry.properties.contains(&name);
+    let kind = if is_property { "property" } else { "invariant" };
     let is_meant = |it: &&Meaning| {
-        it.word == name && it.kind == kind && (it.of.is_empty() || it.of.contains(&owner))
+        let is_own = it.of.contains(&entry.problem) || !is_property && it.of.contains(&entry.name);
+        it.word == name && it.kind == kind && (it.of.is_empty() || is_own)
     };
     all().iter().find(is_meant).map(|meaning| meaning.definition)
 }

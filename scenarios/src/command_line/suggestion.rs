@@ -221,8 +221,16 @@ fn of_links(key: &str, value: &str) -> Option<Vec<String>> {
     })
 }
 
-/// The word that is meant where a key has a time, but takes something else.
+/// The word that is meant where a key has a value of another key, or of another form.
 fn other_key(key: &str, value: &str) -> Option<String> {
+    // A disk that acknowledges a sync without making it.
+    if ["sync", "fsync"].contains(&key) && ["off", "false", "no", "none"].contains(&value) {
+        return Some("disk-lie=all".to_owned());
+    }
+    if value.contains('+') && form::kind(key).is_some() {
+        return Some(format!("{key}=[{}]", value.replace('+', ",")));
+    }
+
     let time: Duration = value.parse().ok()?;
     match key {
         // Without regions, a round trip is two delays.

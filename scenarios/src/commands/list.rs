@@ -16,6 +16,7 @@ use crate::base::registry;
 use crate::base::sources::Sources;
 use crate::base::terminal::{Terminal, aligned};
 use crate::load::catalog;
+use crate::load::vocabulary::Vocabulary;
 
 mod agents;
 mod glossary;
@@ -160,6 +161,11 @@ pub(super) fn meanings(word: &str, is_verbose: bool) -> Vec<(String, Vec<String>
                 } else if row[1].contains(&format!("`{word}`")) {
                     meanings.push(vec![format!("  A value of {section}.{}: {}", row[0], row[3])]);
                 }
+            }
+        }
+        for (path, description) in Vocabulary::of(entry).inner_keys {
+            if path.rsplit('.').next() == Some(word) && meanings.is_empty() {
+                meanings.push(vec![format!("  {path}: {description}")]);
             }
         }
         // The glossary has those of the built-in protocols.

@@ -66,7 +66,7 @@ impl Account {
             return account;
         }
 
-        account.say(point, prelude::of(steps, &BTreeSet::new(), false).sentence);
+        account.say(point, prelude::of(point, steps, &BTreeSet::new(), false).sentence);
         if let Some(elected) = last_election(steps) {
             let chain = Chain::to((steps, &[]), elected, &altered(steps));
             account.causes.extend(chain.messages());
@@ -93,6 +93,8 @@ impl Account {
         if point.simulation.programs().is_some() {
             account.say(point, prelude::of_machines(steps));
             account.say(point, prelude::last_printed(steps));
+            account.causes.extend(prelude::last_data(steps));
+            account.last_event = steps.last().map(|step| step.event);
             return account;
         }
 
@@ -109,7 +111,7 @@ impl Account {
         }
         account.last_event = roots.first().map(|root| steps[*root].event);
 
-        let prelude = prelude::of(steps, &involved, true);
+        let prelude = prelude::of(point, steps, &involved, true);
         account.causes.extend(prelude.messages);
         account.say(point, prelude.sentence);
         if is_stall {
@@ -136,7 +138,9 @@ impl Account {
 }
 
 fn promise(point: &Point, violation: &ViolationEvent) -> String {
-    let (name, property) = (identity(point), violation.property);
+    let is_machine = point.simulation.programs().is_some();
+    let name = if is_machine { "The programs".to_owned() } else { identity(point) };
+    let property = violation.property;
     match glossary::requirement(property, point.entry) {
         Some(requirement) => format!("{name} must keep {property}: {requirement}."),
         None => format!("{name} must keep {property}."),

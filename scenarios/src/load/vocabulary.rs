@@ -77,6 +77,9 @@ pub(crate) fn synonyms(term: &str) -> impl Iterator<Item = &'static str> {
 pub(crate) struct Vocabulary {
     /// The path and the schema of each key, and of the keys of its tables.
     keys: Vec<(String, Json)>,
+    /// The path and the description of each key of a table.
+    #[cfg_attr(not(feature = "command-line"), expect(dead_code, reason = "`explain` reads it"))]
+    pub(crate) inner_keys: Vec<(String, String)>,
     /// The system whose preset the scenario has.
     pub(crate) system: Option<&'static str>,
 }
@@ -84,12 +87,14 @@ pub(crate) struct Vocabulary {
 impl Vocabulary {
     pub(crate) fn of(entry: &Entry) -> Self {
         let (sections, definitions) = schema::own_keys(entry);
-        let mut keys = Vec::new();
+        let (mut keys, mut inner_keys) = (Vec::new(), Vec::new());
         for (section, own) in ["protocol", "workload"].into_iter().zip(&sections) {
             for (key, schema) in own {
                 let schema = resolved(schema, &definitions);
                 keys.push((format!("{section}.{key}"), schema.clone()));
                 for (inner, schema) in schema["properties"].as_object().into_iter().flatten() {
+                    let description = schema["description"].as_str().unwrap_or_default();
+                    inner_keys.push((format!("{key}.{inner}"), description.replace('\n', " ")));
                     let schema = resolved(schema, &definitions).clone();
                     keys.push((format!("{section}.{key}.{inner}"), schema));
                 }
@@ -98,7 +103,7 @@ impl Vocabulary {
         let common = Pace::KEYS.iter().map(|key| format!("workload.{key}"));
         let common = common.chain(["protocol.mutant", "adversary.strategy"].map(str::to_owned));
         keys.extend(common.map(|path| (path, Json::Null)));
-        Self { keys, system: None }
+        Self { keys, inner_keys, system: None }
     }
 
     /// Adds the keys of another protocol.

@@ -16,6 +16,9 @@ use crate::debug::export::space_time::{MOST_STEPS, Run};
 use crate::debug::reproduce::Explained;
 use crate::load::point::Point;
 
+/// So few requests show no pattern, and the diagram has each of them.
+const FEW_REQUESTS: usize = 12;
+
 /// The page. `unmet` are the limits that the run has missed, and `command` or the text of its `scenario` gives it
 /// again.
 pub(crate) fn html(
@@ -35,7 +38,9 @@ pub(crate) fn html(
     page.viewer(&[View { name: subject.clone(), note: String::new(), document }]);
 
     let requests = requests(point, outcome, &explained.service);
-    page.picture(|frame| requests.picture(&subject, frame))?;
+    if requests.requests.len() > FEW_REQUESTS {
+        page.picture(|frame| requests.picture(&subject, frame))?;
+    }
 
     let mut assumed = Screen::default();
     assumed.assume([point].into_iter());
@@ -47,7 +52,7 @@ pub(crate) fn html(
     }
     page.heading("How can it be reproduced?");
     page.command(command);
-    page.fold("The same without any other file", |page| {
+    page.fold("The scenario as a file", |page| {
         let (program, seed) = (registry::program(), outcome.seed);
         page.sentence(
             "",

@@ -135,7 +135,7 @@ test("every key and control does what the page says", async () => {
   await page.waitForFunction(to => +document.querySelector("#stage").dataset.to !== to, before[1]);
   assert.ok(span(await view()) > span(before));
   assert.match(await detail(), /State of n\d/);
-  await page.fill("#filter", "lost -node:n0");
+  await page.fill("#filter", "append -node:n0");
   await page.click("#events summary");
   await drawn(page);
   assert.ok(await page.locator("#rows tr").count() > 3);

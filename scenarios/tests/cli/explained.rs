@@ -26,6 +26,10 @@ fn assert_is_prose(opening: &str) {
 #[test]
 fn two_liars_are_told_in_sentences_and_the_fields_wait_for_verbose() {
     let desk = Desk::new("account-liars");
+    assert!(
+        include_str!("../../../README.md")
+            .contains("`synod trace pbft nodes=4 byzantine=2 --open`")
+    );
     let words = "trace pbft nodes=4 byzantine=2 --seed 0";
     let story = desk.says(words, 0, "FAIL").out;
     let told = opening(&story);
@@ -161,6 +165,10 @@ fn the_page_of_a_run_has_its_sentences_and_a_point_for_each_request() {
     let picture = std::fs::read_to_string(desk.path("requests.svg")).expect("the picture");
     assert!(picture.contains("acknowledged, then lost") && picture.contains("partition"));
 
+    let late = "trace kafka crash=followers at=10s for=60s --seed 0";
+    let told = flat(&desk.says(late, 0, "requests were answered").out);
+    assert!(told.contains("within the deadline"), "{told}");
+
     desk.put("mine.toml", "protocol = \"raft\"");
     desk.synod(&["trace", "mine.toml", "--page", "mine.toml"]).exits(2);
     assert_eq!(std::fs::read_to_string(desk.path("mine.toml")).expect("it"), "protocol = \"raft\"");
@@ -264,6 +272,8 @@ fn a_refused_attempt_leads_to_the_right_command() {
         ("raft nodes=3 partition=n0-n2", "synod raft nodes=3 cut=n0:n2"),
         ("raft partition=bridge", "synod raft partition shape=bridge"),
         ("raft shape=bridge", "synod raft partition shape=bridge"),
+        ("raft fsync=off crash=all", "synod raft disk-lie=all crash=all"),
+        ("raft crash=leader+n4", "synod raft 'crash=[leader,n4]'"),
         ("raft mtbf=30d", "churn=all up="),
         ("raft leader-crash", "such as crash=leader"),
         ("raft crash=leader --metric failover", "an option of `synod compare`"),

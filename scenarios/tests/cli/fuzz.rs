@@ -273,7 +273,7 @@ fn the_story_of_a_lost_write_ends_with_its_loss() {
          workload.operations = [{ at = '100ms', do = 'put', key = 1 }]\n\
          fault = [{ kind = 'wipe', target = 'n1', at = '200ms', for = '10ms' }, { kind = 'crash', target = 'n0', at = '205ms' }]",
     );
-    let said = desk.says("trace lost.toml --seed 0", 0, "--from 405ms --to 456ms");
+    let said = desk.says("trace lost.toml --seed 0 -v", 0, "--from 405ms --to 456ms");
     let story = Vec::from_iter(said.out.split_whitespace()).join(" ");
     let mut rest = story.as_str();
     for part in [

@@ -190,7 +190,7 @@ fn a_warning_follows_from_what_happened() {
         (&*format!("{SENTINEL} nodes=5 quorum=2 crash=[n0,n1]"), &["stands for all"][..]),
         ("patroni kill=controller for=18s", &["restarts PostgreSQL", "with any primary"]),
     ] {
-        let said = desk.says(&format!("{words} seeds=2 -v"), 0, "preset measured");
+        let said = desk.says(&format!("{words} seeds=2 -v"), 0, "preset compared with");
         assert!(absent.iter().all(|part| !said.out.contains(part)), "{said:?}");
     }
 }
@@ -204,7 +204,7 @@ fn a_chart_of_a_fault_shows_what_its_title_says() {
         "",
     );
     let chart = desk.text("a.svg");
-    assert!(chart.contains("preset measured") && !chart.contains("messages/op"), "{chart}");
+    assert!(chart.contains("preset compared") && !chart.contains("messages/op"), "{chart}");
 
     if !is_whole_range() {
         return;

@@ -396,7 +396,14 @@ fn the_tutorial_of_machines_holds() {
         rest = rest.split_once(part).unwrap_or_else(|| panic!("no `{part}` in {story}")).1;
     }
     assert!(desk.text("results/cluster/failure/history.jsonl").contains("\"write\""));
-    desk.says("trace cluster.synod/linearizability.toml", 0, "they need a sync of the directory");
+    let story = "trace cluster.synod/linearizability.toml";
+    for part in [
+        "The programs must keep linearizability: ",
+        "Faults before it: a crash of store",
+        "they need a sync of the directory",
+    ] {
+        desk.says(story, 0, part);
+    }
 
     let rename = r#"check(os.Rename("value.new", "value"))"#;
     desk.put(

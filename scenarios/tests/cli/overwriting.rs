@@ -14,7 +14,7 @@ const ANSWERS: &str = include_str!("../../examples/answers.csv");
 const PANEL: &str = "protocol = 'voting'\nworkload.answers = 'answers.csv'\n";
 
 /// Each option that names an output: its command, its name, a line that it can end, and a file that this line reads.
-const WRITERS: [[&str; 4]; 25] = [
+const WRITERS: [[&str; 4]; 26] = [
     ["sweep", "--save", "panel.toml", "answers.csv"],
     ["sweep", "--chart", "panel.toml --no-figures", "answers.csv"],
     ["sweep", "--out", "panel.toml", "answers.csv"],
@@ -32,6 +32,7 @@ const WRITERS: [[&str; 4]; 25] = [
     ["trace", "--save", "panel.toml", "answers.csv"],
     ["trace", "--record", "panel.toml", "answers.csv"],
     ["trace", "--chart", "panel.toml", "answers.csv"],
+    ["trace", "--page", "panel.toml", "answers.csv"],
     ["trace", "--out", "panel.toml --export ndjson", "answers.csv"],
     ["replay", "--out", "run.trace --export text", "run.trace"],
     ["shrink", "--out", "panel.toml", "answers.csv"],
@@ -93,9 +94,15 @@ fn no_option_replaces_an_input() {
     for [command, option, rest, input] in sample(3, WRITERS) {
         for file in BTreeSet::from([input, "patroni.yml"]) {
             // A chart needs the ending of a picture, so only a link can lead it to such a file.
-            let _ = fs::remove_file(desk.path("link.svg"));
-            std::os::unix::fs::symlink(file, desk.path("link.svg")).unwrap();
-            let output = if option == "--chart" { "link.svg" } else { file };
+            for link in ["link.svg", "link.html"] {
+                let _ = fs::remove_file(desk.path(link));
+                std::os::unix::fs::symlink(file, desk.path(link)).unwrap();
+            }
+            let output = match option {
+                "--chart" => "link.svg",
+                "--page" => "link.html",
+                _ => file,
+            };
 
             let before = fs::read(desk.path(file)).unwrap();
             let line = format!("{command} {rest} {option} {output}");

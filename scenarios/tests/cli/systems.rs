@@ -260,7 +260,7 @@ fn signals_and_shared_timers_have_their_own_names() {
     for (words, shared, purpose) in [
         ("cassandra nodes=3 rate=5/s", "Handoff", "Deadline("),
         ("cometbft rate=2/s", "Pause", "Flush("),
-        ("memberlist nodes=3", "Unreached(0)", "Gossip"),
+        ("memberlist nodes=3 crash=n1", "Unreached(0)", "Gossip"),
     ] {
         let timers = desk.says(&format!("trace {words} --seed 1 --kind timer"), 0, purpose).out;
         assert!(!timers.contains(shared), "{timers}");

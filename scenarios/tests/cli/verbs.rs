@@ -75,7 +75,7 @@ fn a_trace_can_be_narrowed_by_time_node_and_kind() {
     desk.verbose(&["trace", "vote.toml", "--node", "n9"]).exits(2);
     // Behind four replicas stands a client that is a node.
     let client = desk.verbose(&["trace", "pbft/steady", "--node", "n4", "--to", "1s"]).exits(0);
-    assert!(client.out.contains(" n4 ^ boots"), "{}", client.out);
+    assert!(client.out.contains(" client 0 ^ boots"), "{}", client.out);
 }
 
 #[test]

@@ -279,7 +279,8 @@ fn errors_quote_what_was_typed() {
 #[test]
 fn explain_describes_keys_and_terms() {
     let desk = Desk::new("explain-terms");
-    let raft = desk.says("explain raft", 0, "pre_vote=false Whether a server collects pre-votes");
+    let raft =
+        desk.says("explain raft -v", 0, "pre_vote=false Whether a server collects pre-votes");
     assert!(!raft.out.contains("R01"), "{}", raft.out);
     desk.says("explain byzantine", 0, "hotstuff, jolteon, minimmit, mysticeti");
     desk.says("explain fsync", 0, "disk.sync");

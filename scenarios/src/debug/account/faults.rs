@@ -73,10 +73,10 @@ pub(super) fn needed(point: &Point, outcome: &Outcome, violation: &ViolationEven
             format!("The same run also fails without its fault: {}.", latest(point, &before))
         }
         0 => format!("No single fault was needed; before it came {}.", latest(point, &before)),
-        1 => format!("It took one fault, without which this run keeps the guarantee: {list}."),
+        1 => format!("It took one fault, and leaving that out prevents it in this run: {list}."),
         count => {
             format!(
-                "It took {count} faults, and this run keeps the guarantee without any one of them: {list}."
+                "It took {count} faults together, and leaving out any one prevents it in this run: {list}."
             )
         }
     }

@@ -6,16 +6,20 @@ use sim_core::id::NodeId;
 use sim_core::machine::words::{LOSES, PRINTS};
 use sim_core::trace::{Step, StepKind};
 
-use super::label::{Label, with_plain_sets};
+use super::label::{Label, payload, with_plain_sets};
 use super::{MessageKey, key};
 use crate::base::diagnostic::clipped;
 use crate::base::numbers::{and, spoken};
 use crate::debug::event::Event;
 use crate::debug::export::message::{Fate, messages};
 use crate::debug::export::stall;
+use crate::load::point::Point;
 
 /// Of each sort of thing, the last so many are told.
 const MOST: usize = 3;
+
+/// The most coverage marks that are told.
+const MOST_MARKS: usize = 2;
 
 /// The most nodes that are named in a list.
 const MOST_NAMES: usize = 5;
@@ -49,13 +53,22 @@ pub(crate) fn altered(steps: &[Step]) -> BTreeSet<MessageKey> {
 
 /// The line that a program has written to its output in this step.
 pub(crate) fn printed(step: &Step, is_machine: bool) -> Option<&str> {
-    let line = step.what.strip_prefix(LOGGED).filter(|_| step.kind == StepKind::Landmark)?;
-    if is_machine { line.strip_prefix(PRINTS).map(str::trim_start) } else { Some(line) }
+    let (start, is_line) = match is_machine {
+        true => (PRINTS, step.ends.is_none()),
+        false => (LOGGED, step.kind == StepKind::Landmark),
+    };
+    step.what.strip_prefix(start).filter(|_| is_line).map(str::trim_start)
 }
 
 /// `involved` are the nodes whose messages matter; all do if it is empty.
-pub(super) fn of(steps: &[Step], involved: &BTreeSet<NodeId>, has_failed: bool) -> Prelude {
+pub(super) fn of(
+    point: &Point,
+    steps: &[Step],
+    involved: &BTreeSet<NodeId>,
+    has_failed: bool,
+) -> Prelude {
     let mut parts = Vec::from_iter(leaders(steps));
+    parts.extend(notable(point, steps, involved));
     let lost_writes = steps.iter().filter(|step| Event::of(step) == Event::LostWrites);
     let forgetful = BTreeSet::from_iter(lost_writes.filter_map(|step| step.node));
     if !forgetful.is_empty() {
@@ -70,7 +83,8 @@ pub(super) fn of(steps: &[Step], involved: &BTreeSet<NodeId>, has_failed: bool) 
         let Some(ends) = end.ends else { continue };
         // That a node gets nothing while it is down goes without saying.
         let is_down = message.fate == Fate::Lost && end.kind == StepKind::Deliver;
-        if is_down || !involved.is_empty() && !involved.contains(&message.to) {
+        let is_missed = message.fate == Fate::Lost && involved.contains(&message.from);
+        if is_down || !(involved.is_empty() || involved.contains(&message.to) || is_missed) {
             continue;
         }
         if message.fate == Fate::Lost {
@@ -105,6 +119,27 @@ fn leaders(steps: &[Step]) -> Option<String> {
     (!last.is_empty()).then_some(last)
 }
 
+/// The last of the rare cases that the protocol itself has marked at these nodes, such as a suspicion or a deletion.
+fn notable(point: &Point, steps: &[Step], involved: &BTreeSet<NodeId>) -> Vec<String> {
+    let (mut seen, mut told) = (BTreeSet::new(), Vec::new());
+    for step in steps.iter().rev().filter(|step| step.kind == StepKind::Landmark) {
+        let Some(node) = step.node.filter(|node| involved.contains(node)) else { continue };
+        let Some((_, name)) = step.what.split_once("Marked { name: \"") else { continue };
+        let name = name.split('"').next().unwrap_or_default();
+        if let Some(mark) = point.entry.marks.iter().find(|mark| mark.name == name)
+            && seen.insert(name)
+        {
+            // A mark is the protocol's own claim, which a bug can make false.
+            let at = spoken(step.at.as_millis_f64());
+            told.insert(0, format!("{node} noted at {at} that “{}”", mark.summary));
+        }
+        if told.len() == MOST_MARKS {
+            break;
+        }
+    }
+    told
+}
+
 /// Messages by their kind, each with the last one between each pair of nodes.
 #[derive(Default)]
 struct Groups(BTreeMap<String, BTreeMap<(NodeId, NodeId), u64>>);
@@ -121,21 +156,23 @@ impl Groups {
 
         let (mut told, mut last) = (Vec::new(), Vec::new());
         for (name, pairs) in &groups[groups.len().saturating_sub(MOST)..] {
-            let receivers = |sender: NodeId| {
-                Vec::from_iter(pairs.keys().filter(|it| it.0 == sender).map(|it| it.1.to_string()))
-            };
-            let Some(((latest, _), _)) = pairs.iter().max_by_key(|(_, sent)| **sent) else {
+            let Some(((_, latest), _)) = pairs.iter().max_by_key(|(_, sent)| **sent) else {
                 continue;
             };
 
-            // Senders share a phrase only if it is true of each.
-            let to = receivers(*latest);
-            let mut senders = BTreeSet::from_iter(pairs.keys().map(|it| it.0));
-            senders.retain(|sender| receivers(*sender) == to);
+            // All who sent it to the last receiver, and the other receivers that they all have.
+            let senders =
+                BTreeSet::from_iter(pairs.keys().filter(|it| it.1 == *latest).map(|it| it.0));
+            let mut receivers = BTreeSet::from_iter(pairs.keys().map(|it| it.1));
+            receivers.retain(|to| senders.iter().all(|from| pairs.contains_key(&(*from, *to))));
+            let to = Vec::from_iter(receivers.iter().map(NodeId::to_string));
+            let others = if senders.len() * to.len() < pairs.len() { ", and others" } else { "" };
             let from = Vec::from_iter(senders.iter().map(NodeId::to_string));
-            told.push(format!("{name} from {} to {}", some_of(&from), some_of(&to)));
+            told.push(format!("{name} from {} to {}{others}", some_of(&from), some_of(&to)));
 
-            let own = pairs.iter().filter(|((from, _), _)| senders.contains(from));
+            let own = pairs
+                .iter()
+                .filter(|((from, to), _)| senders.contains(from) && receivers.contains(to));
             last.extend(own.take(MOST_NAMES).map(|((from, to), sent)| (*sent, *from, *to)));
         }
         (told, last)
@@ -159,6 +196,14 @@ pub(super) fn waiting(steps: &[Step]) -> String {
 /// The line of a machine, without the process that it is of.
 fn excerpt(line: &str) -> String {
     clipped(line.split('\t').next().unwrap_or_default().trim(), LONGEST_LINE)
+}
+
+/// The last segments of streams that carried data.
+pub(super) fn last_data(steps: &[Step]) -> Vec<MessageKey> {
+    const MOST_SEGMENTS: usize = 10;
+    let has_data = |step: &&Step| step.kind == StepKind::Deliver && payload(&step.what).is_some();
+    let last = steps.iter().rev().filter(has_data).take(MOST_SEGMENTS);
+    last.filter_map(|step| step.ends.map(key)).collect()
 }
 
 /// What the crashes of machines have destroyed.

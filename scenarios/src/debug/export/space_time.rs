@@ -11,6 +11,7 @@ use sim_core::outcome::Outcome;
 use sim_core::time::Time;
 use sim_core::trace::{NodeState, Step, Trace};
 
+use crate::base::diagnostic::clipped;
 use crate::debug::account::label::{Label, with_plain_sets};
 use crate::debug::account::{self, Account, altered, printed};
 use crate::debug::event::{Event, Injected};
@@ -21,6 +22,9 @@ use crate::load::point::Point;
 
 /// The most steps of a run that are shown: some 200,000 messages.
 pub const MOST_STEPS: usize = 650_000;
+
+/// The most characters of a witness above the diagram.
+const MOST_OF_WITNESS: usize = 400;
 
 /// Events whose states are kept: enough to see what led to a violation.
 const MOST_STATES: u64 = 1_500;
@@ -114,6 +118,7 @@ impl Run<'_> {
         let mut account = Account::of(self.point, self.outcome, &self.trace.steps);
         if let Some(violation) = self.outcome.first_violation() {
             let witness = with_names(self.point, &with_plain_sets(&violation.witness));
+            let witness = clipped(&witness, MOST_OF_WITNESS);
             account.sentences.insert(0, format!("{} is violated: {witness}.", violation.property));
         }
         self.with_account(&account, most)
@@ -171,7 +176,7 @@ impl Run<'_> {
         let is_machine = self.point.simulation.programs().is_some();
         let output = steps[shown.clone()].iter().enumerate();
         let document = Document {
-            names: lanes.iter().map(|node| with_names(self.point, &node.to_string())).collect(),
+            names: lanes.iter().map(|node| self.short_name(*node)).collect(),
             story: &account.sentences,
             causes,
             last: last.map_or(-1, |last| (last - shown.start) as i64),
@@ -202,10 +207,22 @@ impl Run<'_> {
         (0..=last.max(self.point.cluster().n - 1)).map(NodeId).collect()
     }
 
+    fn short_name(&self, node: NodeId) -> String {
+        // The stories and the witnesses of machines call their clients `c0` and so on.
+        match self
+            .point
+            .cluster()
+            .client_at(node)
+            .filter(|_| self.point.simulation.programs().is_some())
+        {
+            Some(client) => client.to_string(),
+            None => with_names(self.point, &node.to_string()),
+        }
+    }
+
     /// A node with its region, as in `n2 eu`.
     fn name(&self, node: NodeId) -> String {
-        let (setup, name) =
-            (self.point.simulation.setup(), with_names(self.point, &node.to_string()));
+        let (setup, name) = (self.point.simulation.setup(), self.short_name(node));
         let mut regions = setup.network.regions.iter();
         match regions.find(|(_, nodes)| nodes.contains(&node)) {
             Some((region, _)) => format!("{name} {region}"),

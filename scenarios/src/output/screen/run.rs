@@ -10,6 +10,7 @@ use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::{amount, spoken};
 use crate::base::terminal::aligned;
 use crate::debug::account::label::with_plain_sets;
+use crate::debug::export::witness::is_found_afterwards;
 use crate::findings::caveat::Caveat;
 use crate::findings::experience::Unserved::{CutOff, Overloaded};
 use crate::findings::experience::{Experience, Fact, aggregate_of};
@@ -70,9 +71,16 @@ fn add_verdict(point: &Point, outcome: &Outcome, mark: &str, screen: &mut Screen
         .filter(|_| matches!(outcome.verdict, Verdict::Unsafe | Verdict::Stalled));
     let said = match (outcome.verdict, breach) {
         (verdict, Some(breach)) => format!(
-            "FAIL: {} is violated after {} ({verdict}): {}.",
+            "FAIL: {} is violated{} ({verdict}): {}.",
             breach.property,
-            spoken(breach.at.as_millis_f64()),
+            // The search through a history begins when the run is over, and its witness has the times that matter.
+            match verdict == Verdict::Unsafe
+                && breach.at >= outcome.ended
+                && is_found_afterwards(&[], &breach.witness, breach.at)
+            {
+                true => String::new(),
+                false => format!(" after {}", spoken(breach.at.as_millis_f64())),
+            },
             shortened(&clean(&with_short_times(&with_options(
                 &with_plain_sets(&breach.witness),
                 point,
@@ -159,6 +167,12 @@ pub(super) fn served(point: &Point, outcome: &Outcome) -> Option<String> {
         if let Measure::Value(time) = measure {
             told += &format!(", {words} {}", spoken(time));
         }
+    }
+    // Elsewhere these count as failed, since their clients would have given up.
+    if let Measure::Value(share @ ..0.995) = metrics.in_time_ratio
+        && share < answered / asked - 0.005
+    {
+        told += &format!(", but only {} within the deadline", amount("in_time_ratio", share));
     }
     Some(told + ".")
 }
