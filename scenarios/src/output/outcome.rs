@@ -113,7 +113,14 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
                 words = words.replacen("{}", &format!("{bound}{}", value(metric, *size)), 1);
             }
             // A size that no run has measured is left out.
-            let words = words.replace(" ({})", "");
+            let mut words = words.replace(" ({})", "");
+            // One write spans no time, which would read as a recovery point of zero.
+            if let Some(rest) = words.strip_prefix("1 acknowledged writes") {
+                words = format!(
+                    "1 acknowledged write{}",
+                    rest.replace(" (0 ms)", "").replace(" were", " was")
+                );
+            }
             let is_median = !sizes.is_empty() && matches!(extent, Extent::One { hits: 2.., .. });
             capitalised(&words) + &spread(extent, labels) + if is_median { " (median)" } else { "" }
         }

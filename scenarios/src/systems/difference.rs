@@ -153,7 +153,7 @@ pub(super) const LOSES_THE_LAG: Difference = differs(
         &Case::Own(|runs| runs.protocol["acks"] == 1 && !runs.has_own_lag()),
         &Case::OfLeader(&Case::Of(&[FaultKind::Crash])),
     ),
-    "can lose its replication lag with any primary; lag= sets that of your cluster",
+    "loses with any primary the acknowledged writes that its followers lack; lag= sets how far yours are behind",
 );
 
 impl Difference {

@@ -266,6 +266,17 @@ fn the_short_help_is_short_and_wraps_and_the_long_one_has_the_rest() {
 }
 
 #[test]
+fn a_first_screen_has_the_size_of_a_fault_and_no_span_of_a_single_write() {
+    let desk = Desk::new("first-screen-sizes");
+    desk.says(
+        "etcd nodes=3 slow_disk=leader factor=100 seeds=1",
+        0,
+        "disk-slow leader ×100 for 5 s",
+    );
+    desk.says("patroni lag=200ms crash=primary seeds=5", 0, "1 acknowledged write was lost");
+}
+
+#[test]
 fn a_refused_attempt_leads_to_the_right_command() {
     let desk = Desk::new("refused-attempts");
     for (attempt, lead) in [

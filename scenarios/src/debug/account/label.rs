@@ -92,7 +92,7 @@ impl Label {
 }
 
 /// The data of a segment that a machine has sent.
-pub(super) fn payload(text: &str) -> Option<&str> {
+pub(crate) fn payload(text: &str) -> Option<&str> {
     Some(text.strip_prefix(SEGMENT)?.strip_prefix(" \"")?.trim_end_matches('"'))
 }
 

@@ -7,12 +7,13 @@ use records::states::{differing, fields};
 use records::texts::Texts;
 use serde::Serialize;
 use sim_core::id::{NodeId, NodeSet};
+use sim_core::machine::words::SEGMENT;
 use sim_core::outcome::Outcome;
 use sim_core::time::Time;
 use sim_core::trace::{NodeState, Step, Trace};
 
 use crate::base::diagnostic::clipped;
-use crate::debug::account::label::{Label, with_plain_sets};
+use crate::debug::account::label::{Label, payload, with_plain_sets};
 use crate::debug::account::{self, Account, altered, printed};
 use crate::debug::event::{Event, Injected};
 use crate::debug::export::message::{Fate, messages};
@@ -291,7 +292,9 @@ fn told<'a>(
             continue;
         }
         let key = message.send.or(message.end).and_then(|at| steps[at].ends).map(account::key);
-        if key.is_some_and(|key| account.causes.contains(&key)) {
+        // A machine's other segments of the same event only open or close a stream.
+        let is_bare = message.what.starts_with(SEGMENT) && payload(message.what).is_none();
+        if !is_bare && key.is_some_and(|key| account.causes.contains(&key)) {
             let label = Label::of(message.what);
             causes.push((told.from.len(), label.name.clone(), label.long()));
         }

@@ -55,6 +55,10 @@ pub(crate) fn fault(spec: &FaultSpec, point: &Point) -> String {
         }
         _ => words,
     };
+    let words = match serde_json::json!(spec)["factor"].as_f64() {
+        Some(factor) if matches!(spec.fault, Fault::Disk { .. }) => format!("{words} ×{factor}"),
+        _ => words,
+    };
     match spec.lasts {
         Some(lasts) => format!("{words} for {}", spoken_range(lasts)),
         None if can_stay && stays && spec.every.is_none() && spec.rate.is_none() => {
