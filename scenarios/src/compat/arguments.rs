@@ -56,9 +56,8 @@ conversions! {
 
 /// Declares each struct, and converts it field by field. The fields that only the working struct has get their defaults.
 macro_rules! released {
-    ($($(#[$derive:meta])? $name:ident { $($(#[$($clap:tt)*])* $field:ident $(($only:meta))?: $type:ident $(<$inner:ident $(<$core:ident>)?>)?,)* } $newer:tt)*) => {$(
-        #[derive(clap::Args, Clone, Debug)]
-        $(#[$derive])?
+    ($($(#[derive($($derive:ident),+)])? $name:ident { $($(#[$($clap:tt)*])* $field:ident $(($only:meta))?: $type:ident $(<$inner:ident $(<$core:ident>)?>)?,)* } $newer:tt)*) => {$(
+        #[derive(clap::Args, Clone, Debug $($(, $derive)+)?)]
         pub struct $name { $($(#[$only])? $(#[$($clap)*])* pub $field: $type $(<$inner $(<$core>)?>)?,)* }
         released!($name [$($(#[$only])? $field)*] $newer);
     )*};
