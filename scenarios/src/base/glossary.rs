@@ -59,8 +59,5 @@ pub(crate) fn requirement(name: &str, entry: &Entry) -> Option<&'static str> {
         let is_own = it.of.contains(&entry.problem) || !is_property && it.of.contains(&entry.name);
         it.word == name && it.kind == kind && (it.of.is_empty() || is_own)
     };
-    // A file of machines chooses its checks, which mean the same in each problem.
-    let is_general = |it: &&Meaning| it.word == name && it.kind == "invariant" && it.of.is_empty();
-    let general = || all().iter().find(is_general).filter(|_| entry.problem == "test");
-    all().iter().find(is_meant).or_else(general).map(|meaning| meaning.definition)
+    all().iter().find(is_meant).map(|meaning| meaning.definition)
 }
