@@ -86,7 +86,9 @@ fn a_side_that_loses_no_write_is_not_said_to() {
     let words = "compare kafka acks=1,all partition=leader for=40s seeds=5 --no-figures";
     let answer = flat(&desk.says(words, 0, "PASS").out);
     assert!(
-        answer.contains("acks=1 has lost writes and stale reads; all has stale reads."),
+        answer.contains(
+            "acks=1 has lost writes and stale reads; all has stale reads and two primaries."
+        ),
         "{answer}"
     );
 }

@@ -65,7 +65,8 @@ fn every_protocol_can_be_killed_and_stopped_and_says_so() {
                 "-j1",
             ]);
             let screen = said.out.split_whitespace().collect::<Vec<_>>().join(" ");
-            assert!(screen.contains(&format!("{word} n0")), "{screen}{}", said.err);
+            let node = if entry.name == "pipeline" { "runner" } else { "n0" };
+            assert!(screen.contains(&format!("{word} {node}")), "{screen}{}", said.err);
             let acts_as_kill =
                 word == "stop" && !["raft", "raft-kv", "primary-backup"].contains(&entry.name);
             assert_eq!(screen.contains("stop acts as kill"), acts_as_kill, "{screen}");

@@ -132,7 +132,9 @@ fn a_saved_review_notices_further_brokers() {
     desk.says(&format!("{review} layouts=east:3 failures=zone --save k.toml"), 0, "meets");
 
     desk.put("k.yaml", chart(3));
-    desk.says("test k.toml seeds=1", 20, "brokers without racks");
+    // The question is asked again, so it now tries the placements that have two copies in one zone.
+    let answer = desk.says("test k.toml seeds=1", 20, "kafka · 6 nodes").out;
+    assert!(answer.contains("n0+n3, copies n0+n1+n3"), "{answer}");
     desk.says(&format!("{review} layouts=a:1,b:1,c:1 failures=region racks=true"), 0, "meets");
 }
 
