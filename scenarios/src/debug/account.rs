@@ -14,6 +14,7 @@ use sim_core::outcome::{Outcome, Verdict, ViolationEvent};
 use sim_core::trace::{Ends, Step, StepKind};
 
 use self::chain::{Chain, MOST_TOLD};
+#[cfg(feature = "command-line")]
 pub(crate) use self::faults::without_fault;
 pub(crate) use self::prelude::{altered, printed};
 use super::event::Event;
