@@ -29,7 +29,7 @@ type Part<'a> = (Option<&'a str>, &'a str);
 /// A struct, a tuple, a list, a map or a set.
 pub(crate) struct Compound<'a> {
     pub(super) name: &'a str,
-    pub(super) brackets: [char; 2],
+    brackets: [char; 2],
     pub(crate) parts: Vec<Part<'a>>,
 }
 
