@@ -7,7 +7,7 @@ use sim_core::outcome::{FaultEvent, Outcome, ViolationEvent};
 
 use super::label::with_plain_sets;
 use crate::base::key;
-use crate::base::numbers::spoken;
+use crate::base::numbers::{and, spoken};
 use crate::debug::event::Injected;
 use crate::load::point::{self, Point};
 
@@ -118,7 +118,10 @@ fn described(point: &Point, strike: &FaultEvent) -> String {
         }
         Injected::OneWay { from, to } => format!("a one-way cut from {from:?} to {to:?}"),
         Injected::Reach(_) => format!("a partial partition in the shape of a {verb}"),
-        _ if label.contains(", ") && label.contains(" → ") => on_links(label),
+        _ if label.contains(", ") && label.contains(" → ") => match spec.map(|it| &it.fault) {
+            Some(Fault::Weather { messages, .. }) => on_links(label, messages),
+            _ => on_links(label, &[]),
+        },
         _ if rest.starts_with('{') => format!("{verb}{} on {rest}", size(point, strike)),
         _ => label.to_owned(),
     };
@@ -144,16 +147,23 @@ fn noun(verb: &str) -> String {
     }
 }
 
-/// A label such as `loss 5%, all → {n0}`.
-fn on_links(label: &str) -> String {
-    let (name, links) = label.split_once(", ").unwrap_or(("", label));
-    let name = name.replace("clog", "a clog, which holds messages back,");
-    match links.split_once(" → ") {
-        Some(("all", "all")) => format!("{name} on all links"),
-        Some(("all", to)) => format!("{name} on all links to {to}"),
-        Some((from, "all")) => format!("{name} on all links from {from}"),
-        Some((from, to)) => format!("{name} on the links from {from} to {to}"),
-        None => label.to_owned(),
+/// A label such as `reorder 5%, by 1s, all → {n0, n1}`, of a fault that strikes only these kinds of messages, if any.
+fn on_links(label: &str, messages: &[String]) -> String {
+    let Some((start, to)) = label.split_once(" → ") else { return label.to_owned() };
+    // Both the size of the fault and a set of senders can have commas.
+    let end_of_name = start.find(", {").or(start.rfind(", ")).unwrap_or_default();
+    let (name, from) = (&start[..end_of_name], start[end_of_name..].trim_start_matches(", "));
+
+    let name = match name.split_once(", ") {
+        Some((kind, size)) => format!("{kind} ({size})"),
+        None => name.replace("clog", "a clog, which holds messages back,"),
+    };
+    let only = if messages.is_empty() { String::new() } else { format!(" for {}", and(messages)) };
+    match (from, to) {
+        ("all", "all") => format!("{name}{only} on all links"),
+        ("all", to) => format!("{name}{only} on all links to {to}"),
+        (from, "all") => format!("{name}{only} on all links from {from}"),
+        (from, to) => format!("{name}{only} on the links from {from} to {to}"),
     }
 }
 
@@ -168,4 +178,26 @@ fn size(point: &Point, strike: &FaultEvent) -> String {
         }
     }
     if keys.is_empty() { String::new() } else { format!(" ({})", keys.join(", ")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fault_on_links_names_its_size_its_messages_and_its_ends() {
+        let votes = ["Vote".to_owned()];
+        for (label, messages, expected) in [
+            ("loss 5%, all → {n0}", &[][..], "loss 5% on all links to {n0}"),
+            ("loss 5%, {n1, n2} → all", &votes, "loss 5% for Vote on all links from {n1, n2}"),
+            ("reorder 5%, by 1s, all → all", &[], "reorder 5% (by 1s) on all links"),
+            (
+                "duplicate 5%, copies 2, {n0, n1} → {n2}",
+                &[],
+                "duplicate 5% (copies 2) on the links from {n0, n1} to {n2}",
+            ),
+        ] {
+            assert_eq!(on_links(label, messages), expected);
+        }
+    }
 }
