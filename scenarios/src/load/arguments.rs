@@ -11,6 +11,7 @@ pub(crate) mod baselines;
 pub(crate) mod units;
 mod values;
 mod limits;
+mod sizes;
 mod inherited;
 mod edits;
 
@@ -108,7 +109,9 @@ impl Arguments {
 
         let texts =
             self.spans.iter().map(|it| it.first().map_or("", |span| &self.line[span.clone()]));
-        limits::refuse_harmless(&self.words, &Vec::from_iter(texts))?;
+        let texts = Vec::from_iter(texts);
+        limits::refuse_harmless(&self.words, &texts)?;
+        self.notes.extend(sizes::notes(&self.words, &texts));
         let limit = limits::longest(&self.words, subject.first);
 
         let mut values = Values::new(&self.words, subject.first, subject.vocabulary);
