@@ -14,6 +14,7 @@ use sim_core::time::{Duration, DurationRange};
 use super::columns::{self, LONGEST_WAIT, lacks_worst_failover};
 use super::estimate::Estimate;
 use super::judged::properties;
+use super::loss;
 use crate::base::diagnostic::clean;
 use crate::base::lists::push_new;
 use crate::base::terminal::SHOWN;
@@ -132,6 +133,10 @@ pub(crate) enum Caveat {
     },
     /// Nodes crash, and their syncs take no time.
     InstantDisks,
+    /// Writes were lost, and the nodes that crash acknowledge them so long before they sync them; `None` if they never do.
+    UnsyncedWrites {
+        window: Option<Duration>,
+    },
     /// Every run had faults outside the fault model.
     OutsideAssumptions,
     /// A guaranteed property was checked in fewer than nine runs of ten.
@@ -389,6 +394,21 @@ pub(crate) fn of_faults(plan: Section<'_>, aggregates: &[Aggregate], in_part: bo
         all.push(Caveat::InstantDisks);
     }
     all
+}
+
+/// Why a crash loses acknowledged writes even if their nodes return with their disks.
+pub(crate) fn unsynced_writes(point: &Point, aggregate: &Aggregate) -> Option<Caveat> {
+    if !loss::has_occurred(aggregate) {
+        return None;
+    }
+
+    let faults = point.simulation.setup().faults.iter();
+    let mut returning = faults.filter(|spec| {
+        matches!(spec.fault, Fault::Crash { .. }) && spec.lasts.is_some() && !loss::is_wipe(spec)
+    });
+    let millis = returning.find_map(|spec| loss::unsynced_millis(point, spec.fault.exit()))?;
+    let window = millis.is_finite().then(|| Duration::from_millis(millis as u64));
+    Some(Caveat::UnsyncedWrites { window })
 }
 
 fn has_instant_disks(point: &Point) -> bool {

@@ -132,7 +132,7 @@ pub(crate) fn misled_millis(point: &Point, aggregate: &Aggregate) -> f64 {
     (longest - lag).max(0.0)
 }
 
-const fn is_wipe(spec: &FaultSpec) -> bool {
+pub(super) const fn is_wipe(spec: &FaultSpec) -> bool {
     matches!(spec.fault, Fault::Crash { loss: fault::Loss::Everything, .. })
 }
 

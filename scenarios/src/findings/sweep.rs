@@ -465,6 +465,8 @@ impl<'a> Findings<'a> {
         all.extend(self.caveats_of_limits());
         all.extend(caveat::not_guaranteed(aggregates));
         all.extend(caveat::of_settings(plan.points));
+        let mut points = plan.points.iter().zip(aggregates);
+        all.extend(points.find_map(|(point, it)| caveat::unsynced_writes(point, it)));
         all.extend(caveat::of_presets(plan.points, aggregates));
         if plan.points.iter().zip(aggregates).any(|(point, it)| keeps_up(point, it) == Some(None)) {
             all.push(Caveat::LoadTooShort);

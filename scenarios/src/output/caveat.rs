@@ -158,6 +158,18 @@ impl fmt::Display for Caveat {
                 "nodes crash, but fsync takes no time, so answers that come before the write is durable \
                  go unnoticed: set disk.sync, such as \"2ms\""
             ),
+            Self::UnsyncedWrites { window: Some(window) } => write!(
+                f,
+                "Writes are acknowledged up to {} before they are synced to disk, and a node that crashes \
+                 loses those that it has not synced.",
+                spoken(window.as_millis_f64())
+            ),
+            Self::UnsyncedWrites { window: None } => {
+                write!(
+                    f,
+                    "Writes are never synced to disk, so a node that crashes loses all of them."
+                )
+            }
             Self::OutsideAssumptions => {
                 write!(f, "no run stayed within the fault model")
             }

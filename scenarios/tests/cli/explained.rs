@@ -279,6 +279,39 @@ fn a_first_screen_has_the_size_of_a_fault_and_no_span_of_a_single_write() {
 }
 
 #[test]
+fn a_setting_beside_a_fault_of_the_same_thing_is_not_taken_for_its_size() {
+    let desk = Desk::new("setting-or-size");
+    for (line, note) in [
+        ("etcd slow_disk=leader fsync=300ms", "slow_disk=leader factor=100"),
+        ("raft cpu=1ms slow=n1", "slow=n1 work=50ms"),
+        ("raft delay latency=20ms", "delay add=200ms"),
+        ("raft slow-link latency=20ms", "slow-link factor=100"),
+    ] {
+        let said = desk.says(&format!("explain {line}"), 0, "");
+        let all = flat(&format!("{}{}", said.out, said.err));
+        assert!(all.contains("for the whole run") && all.contains(note), "{line}: {all}");
+    }
+
+    let said = desk.says("explain etcd slow_disk=leader factor=10 fsync=3ms", 0, "");
+    assert!(!flat(&format!("{}{}", said.out, said.err)).contains("for the whole run"));
+}
+
+#[test]
+fn writes_that_a_crash_loses_are_explained_by_the_missing_sync() {
+    let desk = Desk::new("unsynced-writes");
+    let cause = "before they are synced to disk";
+    for (line, is_told) in [
+        ("kafka crash=all for=5s seeds=2 --no-figures", true),
+        ("run kafka crash=all for=5s", true),
+        ("trace kafka crash=all for=5s --seed 0", true),
+        // The page cache outlives the process, so nothing is lost.
+        ("run kafka kill=all for=5s", false),
+    ] {
+        assert_eq!(flat(&desk.says(line, 0, "").out).contains(cause), is_told, "{line}");
+    }
+}
+
+#[test]
 fn a_refused_attempt_leads_to_the_right_command() {
     let desk = Desk::new("refused-attempts");
     for (attempt, lead) in [

@@ -11,7 +11,7 @@ use crate::base::numbers::{amount, spoken};
 use crate::base::terminal::aligned;
 use crate::debug::account::label::with_plain_sets;
 use crate::debug::export::witness::is_found_afterwards;
-use crate::findings::caveat::Caveat;
+use crate::findings::caveat::{self, Caveat};
 use crate::findings::experience::Unserved::{CutOff, Overloaded};
 use crate::findings::experience::{Experience, Fact, aggregate_of};
 use crate::findings::judged::{blame, unjudged};
@@ -42,7 +42,7 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
             .harms
             .iter()
             .any(|it| matches!(it, Fact::Unserved { why: CutOff | Overloaded { .. }, .. }));
-        match undecided_liveness(&[aggregate]) {
+        match undecided_liveness(std::slice::from_ref(&aggregate)) {
             Some(Conclusion::LivenessUndecided { property }) if !is_unserved => {
                 screen.say(
                     Mark::Undecided.symbol(),
@@ -54,6 +54,9 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
         let lines = sentences(&experience, point.entry.about.is_service, &Labels::of(&[]));
         if !lines.is_empty() {
             screen.say(" ", &lines.join(" "));
+        }
+        if let Some(caveat) = caveat::unsynced_writes(point, &aggregate) {
+            screen.say(" ", &caveat.to_string());
         }
     } else {
         add_verdict(point, outcome, verdict_mark(outcome.verdict), &mut screen);
