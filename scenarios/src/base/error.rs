@@ -72,6 +72,16 @@ pub enum Error {
 }
 
 impl Error {
+    /// Arguments that make no sense together, and what to type instead.
+    pub(crate) fn usage(message: impl Into<String>, next: impl Into<String>) -> Self {
+        Self::Usage { message: message.into(), next: next.into() }
+    }
+
+    /// That nothing is left to run or to draw, and what to type instead.
+    pub(crate) fn nothing(message: impl Into<String>, next: impl Into<String>) -> Self {
+        Self::Nothing { message: message.into(), next: next.into() }
+    }
+
     /// Wraps what the system said about `path`.
     pub fn io(doing: &'static str, path: impl Into<PathBuf>) -> impl FnOnce(io::Error) -> Self {
         let path = path.into();

@@ -140,8 +140,6 @@ pub(crate) fn check(path: &Path) -> Result<(), Error> {
     } else {
         return Ok(());
     };
-    Err(Error::Usage {
-        message: format!("{} {reason}, and is not overwritten", quoted(&path.to_string_lossy())),
-        next: "the same command with another name for its output".to_owned(),
-    })
+    let message = format!("{} {reason}, and is not overwritten", quoted(&path.to_string_lossy()));
+    Err(Error::usage(message, "the same command with another name for its output"))
 }

@@ -32,7 +32,7 @@ pub fn read(path: &Path) -> Result<String, Error> {
             > LARGEST
     {
         let message = format!("{} is larger than {} MiB", path.display(), LARGEST >> 20);
-        return Err(Error::Usage { message, next: "the same command with a part of it".into() });
+        return Err(Error::usage(message, "the same command with a part of it"));
     }
     Ok(text(&bytes))
 }

@@ -33,21 +33,18 @@ pub(crate) fn check(
     let shown = args.history.display().to_string();
     if !args.history.exists() {
         let message = format!("there is no file {shown}");
-        return Err(Error::Usage { message, next: "synod check --help".into() });
+        return Err(Error::usage(message, "synod check --help"));
     }
     let text = text_file::read(&args.history)?;
     let input = Input::new(&text);
     let wrong = |wrong| {
         let next = "the events need process, type (invoke, ok, fail, info), f and value";
-        Error::Usage { message: input::at(&shown, wrong), next: next.into() }
+        Error::usage(input::at(&shown, wrong), next)
     };
     let all = exchanges(&input).map_err(wrong)?;
     if all.is_empty() {
         let message = format!("{shown} has no operation");
-        return Err(Error::Nothing {
-            message,
-            next: "synod check HISTORY, with another file".into(),
-        });
+        return Err(Error::nothing(message, "synod check HISTORY, with another file"));
     }
     let are_transactions = args.isolation.is_some() || all.iter().any(Exchange::is_transaction);
     let (mut found, model) = if are_transactions {
@@ -157,7 +154,7 @@ fn object(
             "synod check {} --model register|kv|queue|set|log|counter|lock",
             super::quoted(shown)
         );
-        Error::Usage { message, next }
+        Error::usage(message, next)
     };
     if named.is_none() && !is_observed(history) {
         return Ok(None);

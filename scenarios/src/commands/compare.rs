@@ -176,7 +176,7 @@ fn again(args: &CompareArgs, edits: &Edits, terminal: &Terminal) -> String {
 }
 
 fn usage(message: String) -> Error {
-    Error::Usage { message, next: "synod compare --help".into() }
+    Error::usage(message, "synod compare --help")
 }
 
 /// What is compared: what was asked for and what thresholds name, or else what the scenarios ask and
@@ -223,7 +223,7 @@ fn metrics(
             } else {
                 format!("unknown metric `{}`{}", clean(metric), did_you_mean(metric, known))
             };
-            return Err(Error::Usage { message, next: "synod list metrics".into() });
+            return Err(Error::usage(message, "synod list metrics"));
         }
     }
     Ok(metrics)

@@ -87,7 +87,7 @@ pub(crate) fn explain(
             let near = did_you_mean(section, &sections);
             let message = format!("there is no section `{}`{near}", clean(section));
             let next = format!("synod explain {}", super::quoted(&scenario.reference));
-            return Err(Error::Usage { message, next });
+            return Err(Error::usage(message, next));
         }
     }
     let id = results::id(&plan);

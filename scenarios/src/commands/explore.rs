@@ -70,10 +70,10 @@ pub(crate) fn explore(
     let told =
         |found: &Found| terminal.note(&format!("  {}: {}", within(&found.last), counted(found)));
     let found = threads.install(|| search(point.simulation.as_ref(), &task, &told));
-    let found = found.ok_or_else(|| Error::Usage {
-        message: format!("{} cannot be explored", point.entry.name),
-        next: "synod sweep, which runs any protocol".into(),
-    })?;
+    let Some(found) = found else {
+        let message = format!("{} cannot be explored", point.entry.name);
+        return Err(Error::usage(message, "synod sweep, which runs any protocol"));
+    };
     let file = match &found.failure {
         Some(failure) => {
             let text = written(&point, seed, failure, &found.last);

@@ -75,7 +75,7 @@ fn require_scenario_file(file: &str) -> Result<(), Error> {
     let (path, shown) = (Path::new(file), super::quoted(file));
     if !path.is_file() {
         let message = format!("{shown} is no file");
-        return Err(Error::Usage { message, next: "synod fmt FILE, or a folder".into() });
+        return Err(Error::usage(message, "synod fmt FILE, or a folder"));
     }
 
     let is_of_server =
@@ -87,11 +87,10 @@ fn require_scenario_file(file: &str) -> Result<(), Error> {
     } else {
         return Ok(());
     };
-    Err(Error::Usage {
-        message: format!("{shown} is {kind}; fmt rewrites only scenarios, and has changed no file"),
-        next: "the same command without it, or synod fmt FOLDER for the .toml files of a folder"
-            .into(),
-    })
+    let message =
+        format!("{shown} is {kind}; fmt rewrites only scenarios, and has changed no file");
+    let next = "the same command without it, or synod fmt FOLDER for the .toml files of a folder";
+    Err(Error::usage(message, next))
 }
 
 /// What a scenario runs and expects, as it is and under each of its profiles.

@@ -32,7 +32,7 @@ pub(super) fn init(args: &InitArgs) -> Result<u8, Error> {
     {
         let message =
             format!("{} exists already; nothing was written", folder.join(name).display());
-        return Err(Error::Usage { message, next: "synod init NEW-FOLDER".to_owned() });
+        return Err(Error::usage(message, "synod init NEW-FOLDER"));
     }
     fs::create_dir_all(Path::new(".").join(folder)).map_err(Error::io("create", folder))?;
 

@@ -64,10 +64,8 @@ pub(super) fn job(args: &JobArgs, format: Format, terminal: &mut Terminal) -> Re
     let file = match &args.save {
         Some(file) if file.symlink_metadata().is_ok() => {
             let message = format!("{} exists already; nothing was written", file.display());
-            return Err(Error::Usage {
-                message,
-                next: format!("synod test {}", quoted(&file.to_string_lossy())),
-            });
+            let next = format!("synod test {}", quoted(&file.to_string_lossy()));
+            return Err(Error::usage(message, next));
         }
         Some(file) => file.clone(),
         None => {
@@ -119,10 +117,7 @@ fn table(args: &JobArgs) -> Result<Json, Error> {
 
     for pair in &args.env {
         // The value is not repeated in an error, since it may be a key.
-        let refusal = |message: &str| Error::Usage {
-            message: message.to_owned(),
-            next: "--env PAYMENTS=http://payments".to_owned(),
-        };
+        let refusal = |message: &str| Error::usage(message, "--env PAYMENTS=http://payments");
         let (name, value) =
             pair.split_once('=').ok_or_else(|| refusal("--env takes NAME=VALUE"))?;
         if name.ends_with("_API_KEY")

@@ -93,8 +93,8 @@ pub(super) fn seed(asked: Option<u64>, scenario: &Scenario, terminal: &Terminal)
 
 /// Refuses a point whose runs cannot be made again.
 pub(super) fn repeatable(point: &Point) -> Result<(), Error> {
-    point.simulation.is_repeatable().then_some(()).ok_or_else(|| Error::Usage {
-        message: "this command repeats runs, and those in real time are not repeatable".into(),
-        next: "synod trace SCENARIO, for a new run".into(),
+    point.simulation.is_repeatable().then_some(()).ok_or_else(|| {
+        let message = "this command repeats runs, and those in real time are not repeatable";
+        Error::usage(message, "synod trace SCENARIO, for a new run")
     })
 }

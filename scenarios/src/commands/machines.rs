@@ -44,7 +44,7 @@ pub(super) fn refuse(command: &str, points: &[Point], file: &str) -> Result<(), 
     }
     let message =
         format!("`{command}` does not take real programs; `test` searches them for violations");
-    Err(Error::Usage { message, next: format!("synod test {} --seeds 0..1000", quoted(file)) })
+    Err(Error::usage(message, format!("synod test {} --seeds 0..1000", quoted(file))))
 }
 
 /// What a run of real programs depends on, beside its scenario and its seed.

@@ -26,9 +26,9 @@ pub(super) fn test(test: &Test, format: Format, terminal: &mut Terminal) -> Resu
     let is_here = !test.bin.contains('/') && Path::new(&test.bin).is_file();
     let bin = if is_here { format!("./{}", test.bin) } else { test.bin.clone() };
     let command: Vec<String> = [bin].into_iter().chain(test.arguments.iter().cloned()).collect();
-    let is_virtual = keeps_virtual_time(&command).map_err(|error| Error::Usage {
-        message: format!("the program of --bin {error}"),
-        next: "--bin with the path of an executable file".to_owned(),
+    let is_virtual = keeps_virtual_time(&command).map_err(|error| {
+        let message = format!("the program of --bin {error}");
+        Error::usage(message, "--bin with the path of an executable file")
     })?;
     if !is_virtual {
         terminal.warn(&format!(
@@ -133,9 +133,8 @@ fn written_out(test: &Test, command: &[String], is_virtual: bool) -> Vec<String>
 
 /// Builds a Go program; the exit code is that of the compiler.
 pub(crate) fn build_go(arguments: &[OsString]) -> Result<u8, Error> {
-    let refuse = |message: String| Error::Usage {
-        message,
-        next: "install Go 1.19 or later and Python 3, and put both on PATH".to_owned(),
+    let refuse = |message: String| {
+        Error::usage(message, "install Go 1.19 or later and Python 3, and put both on PATH")
     };
     let found = std::process::Command::new("go").arg("version").output();
     found.map_err(|error| refuse(format!("cannot start `go`: {error}")))?;

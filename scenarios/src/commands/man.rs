@@ -27,7 +27,7 @@ pub(crate) fn man(args: &ManArgs, terminal: &mut Terminal) -> Result<u8, Error> 
             let verbs: Vec<&str> = command.get_subcommands().map(Command::get_name).collect();
             let message =
                 format!("unknown command `{}`{}", clean(verb), did_you_mean(verb, &verbs));
-            Error::Usage { message, next: "synod help".to_owned() }
+            Error::usage(message, "synod help")
         })?,
     };
     let text = String::from_utf8_lossy(&roff(page)?).into_owned();

@@ -97,14 +97,10 @@ fn cannot_select(args: &MergeArgs) -> Error {
     let latest = super::quoted(&args.out.join("latest").to_string_lossy());
     let flags: Vec<String> =
         args.selection.only.iter().map(|name| format!("--only {}", super::quoted(name))).collect();
-    Error::Usage {
-        message: "`merge` keeps every run of the shards, so select a configuration afterwards"
-            .into(),
-        next: format!(
-            "the same command without --only, then synod report {latest} {}",
-            flags.join(" ")
-        ),
-    }
+    let message = "`merge` keeps every run of the shards, so select a configuration afterwards";
+    let next =
+        format!("the same command without --only, then synod report {latest} {}", flags.join(" "));
+    Error::usage(message, next)
 }
 
 /// The id of the folder that takes the shards: theirs, unless another version has its own results there.
@@ -155,7 +151,7 @@ fn sweeps_in(dir: &Path) -> Result<Vec<PathBuf>, Error> {
         let shown = dir.display();
         let message = format!("{shown} has no sweep in it");
         let next = format!("synod sweep SCENARIO --shard 0/4 -o {shown}");
-        return Err(Error::Usage { message, next });
+        return Err(Error::usage(message, next));
     }
     Ok(found)
 }
@@ -188,14 +184,12 @@ fn common(folders: &[PathBuf]) -> Result<(PlanFile, Vec<String>), Error> {
         } else {
             continue;
         };
-        return Err(Error::Usage {
-            message: format!(
-                "{} and {} are not shards of one sweep: they have {differs}",
-                folders[0].display(),
-                dir.display()
-            ),
-            next: "synod merge, with the folders of one sweep".into(),
-        });
+        let message = format!(
+            "{} and {} are not shards of one sweep: they have {differs}",
+            folders[0].display(),
+            dir.display()
+        );
+        return Err(Error::usage(message, "synod merge, with the folders of one sweep"));
     }
     let ids = recipes.iter().map(|recipe| recipe.id.clone()).collect();
     let engines: Vec<_> = recipes.iter().flat_map(|recipe| recipe.engines.clone()).collect();

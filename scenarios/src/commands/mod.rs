@@ -157,11 +157,8 @@ impl Invocation {
             && !terminal.wants_markdown()
             && !matches!(self.command, Command::List(_))
         {
-            return Err(Error::Usage {
-                message: "--format markdown works only with sweep, merge, test, compare and list"
-                    .to_owned(),
-                next: "synod raft crash=leader --format markdown".to_owned(),
-            });
+            let message = "--format markdown works only with sweep, merge, test, compare and list";
+            return Err(Error::usage(message, "synod raft crash=leader --format markdown"));
         }
 
         match &self.command {

@@ -80,13 +80,11 @@ impl Opening<'_> {
         let dir = Folder::existing(dir)?.dir().to_owned();
         if results::is_set_aside(&dir) {
             let shown = dir.display();
-            return Err(Error::Usage {
-                message: format!(
-                    "{shown} keeps the runs of an earlier version, and cannot be resumed; the new runs are in \
-                     the folder beside it"
-                ),
-                next: format!("synod report {shown}"),
-            });
+            let message = format!(
+                "{shown} keeps the runs of an earlier version, and cannot be resumed; the new runs are in \
+                 the folder beside it"
+            );
+            return Err(Error::usage(message, format!("synod report {shown}")));
         }
         let mut replaced = 0;
         loop {

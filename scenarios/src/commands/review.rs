@@ -42,10 +42,6 @@ const FIRST_SEEDS: Seeds = Seeds::Range(0, 2);
 /// The runs of a cell if no limit depends on its worst one.
 const RUNS_WITHOUT_LIMIT: u64 = 40;
 
-fn usage(message: String, next: &str) -> Error {
-    Error::Usage { message, next: next.to_owned() }
-}
-
 #[derive(clap::Args)]
 #[command(mut_arg("save", |it| it.help("Keep the smallest layout that meets the limits, as a file for `test`")))]
 #[cfg_attr(feature = "charts", command(mut_arg("chart", |it| it.help("Draw the grid for a slide, e.g. review.png; also .svg and .pdf"))))]
@@ -107,10 +103,8 @@ pub(crate) fn scenario(args: &ReviewArgs, file: &Path) -> Result<String, Error> 
     let (system, request, layouts) = args.system()?;
     let [layout] = &layouts[..] else {
         let file = super::quoted(&file.to_string_lossy());
-        return Err(usage(
-            format!("{file} has several layouts, and so is no single scenario"),
-            &format!("synod review {file}"),
-        ));
+        let message = format!("{file} has several layouts, and so is no single scenario");
+        return Err(Error::usage(message, format!("synod review {file}")));
     };
     let (design, _) = system.design(layout.clone(), &request, None)?;
     super::save::scenario(file, (&args.scenarios, &design.edits), args.seeds.as_ref())

@@ -46,10 +46,9 @@ pub(super) fn scenario(
     (references, laid): (&[String], &Edits),
     seeds: Option<&Seeds>,
 ) -> Result<String, Error> {
-    let refuse = |message: String, next: &str| Error::Usage { message, next: next.to_owned() };
     if laid.profile.is_some() || references.iter().any(|it| it == "-") {
-        return Err(refuse(
-            "--save can write neither a profile nor standard input".into(),
+        return Err(Error::usage(
+            "--save can write neither a profile nor standard input",
             "the same command without it",
         ));
     }
@@ -63,8 +62,8 @@ pub(super) fn scenario(
         }
         (None, [one]) => json!({ "extends": seen_from(file, &one.shown) }),
         _ => {
-            return Err(refuse(
-                "--save writes one scenario, and these are several".into(),
+            return Err(Error::usage(
+                "--save writes one scenario, and these are several",
                 "synod SCENARIO --save FILE, for each",
             ));
         }
@@ -110,8 +109,8 @@ pub(super) fn scenario(
         }
     }
     if !wrong.is_empty() {
-        return Err(refuse(
-            "--save cannot change a part of an inherited list".into(),
+        return Err(Error::usage(
+            "--save cannot change a part of an inherited list",
             "copy the scenario, and change it there",
         ));
     }
@@ -152,21 +151,17 @@ pub(super) fn scenario(
     let defaults = scenarios[0].points[0].defaults();
     let text = short((defaults < NEWEST || !is_new && names.is_some()).then_some(defaults));
     faithful(text, file, scenarios, (laid, seeds)).ok_or_else(|| {
-        refuse(
-            "no single file can hold these curves".into(),
+        Error::usage(
+            "no single file can hold these curves",
             "synod curve SCENARIO --save FILE, for each",
         )
     })
 }
 
 fn exists(file: &Path) -> Error {
-    Error::Usage {
-        message: format!(
-            "{} exists, and is not overwritten",
-            super::quoted(&file.to_string_lossy())
-        ),
-        next: "--save with another name".to_owned(),
-    }
+    let message =
+        format!("{} exists, and is not overwritten", super::quoted(&file.to_string_lossy()));
+    Error::usage(message, "--save with another name")
 }
 
 /// For a command that saves after its runs, which would be in vain if the name were taken.

@@ -53,10 +53,8 @@ pub(super) fn folder(
     let job = SweepJob { plan: &plan, recipe: &recipe, folder: &folder, shard: None, jobs, others };
     let gathered = gather(&job, &stopped, terminal)?;
     if gathered.made < runs {
-        return Err(Error::Usage {
-            message: format!("interrupted after {} of {runs} runs", gathered.made),
-            next: "the same command, which continues".to_owned(),
-        });
+        let message = format!("interrupted after {} of {runs} runs", gathered.made);
+        return Err(Error::usage(message, "the same command, which continues"));
     }
 
     let finished =

@@ -42,7 +42,7 @@ pub(super) fn with_nodes(view: &ViewArgs, point: &Point) -> Result<ViewArgs, Err
             let message =
                 format!("there is no node `{}`{}", clean(name), did_you_mean(name, &known));
             let next = format!("--node {}", super::quoted(&names.of_node(NodeId(0))));
-            return Err(Error::Usage { message, next });
+            return Err(Error::usage(message, next));
         };
         view.node.push(node);
     }
@@ -52,7 +52,7 @@ pub(super) fn with_nodes(view: &ViewArgs, point: &Point) -> Result<ViewArgs, Err
     match view.node.iter().find(|node| node.0 >= all) {
         Some(node) => {
             let message = format!("there is no node {node}: the scenario has {nodes} nodes");
-            Err(Error::Usage { message, next: format!("--node n{}", nodes - 1) })
+            Err(Error::usage(message, format!("--node n{}", nodes - 1)))
         }
         None => Ok(view),
     }
@@ -258,7 +258,7 @@ fn selection<'a>(trace: &'a Trace, args: &ViewArgs) -> Result<TraceSelection<'a>
     {
         let last = steps.last().map_or(0, |step| step.event);
         let message = format!("the trace has no event {event}; the last one is {last}");
-        return Err(Error::Usage { message, next: format!("--cause {last}") });
+        return Err(Error::usage(message, format!("--cause {last}")));
     }
     Ok(TraceSelection::new(steps, |place, step| {
         wanted(step, args) && past.as_ref().is_none_or(|past| past.contains(&place))
@@ -284,9 +284,9 @@ fn exported(
                 Export::Elle => Form::Elle,
                 _ => Form::Json,
             };
-            history(view.steps, form).ok_or_else(|| Error::Usage {
-                message: "clients of this protocol read and write no keys".into(),
-                next: "--export ndjson, or a protocol that solves kv or register".into(),
+            history(view.steps, form).ok_or_else(|| {
+                let message = "clients of this protocol read and write no keys";
+                Error::usage(message, "--export ndjson, or a protocol that solves kv or register")
             })?
         }
         // Its parser takes every line for an event.

@@ -128,26 +128,25 @@ fn told(case: &Case, tries: u64) -> String {
 /// That there is nothing to shrink.
 fn sound(scenario: &Scenario, outcome: &Outcome, has_limits: bool, unmet: &[String]) -> Error {
     if let Some(limit) = unmet.first() {
-        return Error::Usage {
-            message: format!(
-                "the settings miss a limit whatever happens in seed {}, so it has nothing to shrink: {limit}",
-                outcome.seed
-            ),
-            next: format!("synod sweep {}", super::quoted(&scenario.reference)),
-        };
+        let message = format!(
+            "the settings miss a limit whatever happens in seed {}, so it has nothing to shrink: {limit}",
+            outcome.seed
+        );
+        let next = format!("synod sweep {}", super::quoted(&scenario.reference));
+        return Error::usage(message, next);
     }
 
     let colon = if outcome.reason.is_empty() { "" } else { ": " };
     let reason = crate::base::diagnostic::clean(&outcome.reason);
     let (seed, verdict) = (outcome.seed, outcome.verdict);
     let within = if has_limits { ", and every metric is within its limits" } else { "" };
-    Error::Usage {
-        message: format!("seed {seed} has no failure to shrink ({verdict}{colon}{reason}{within})"),
-        next: format!(
-            "synod sweep {}, which lists the failing seeds",
-            super::quoted(&scenario.reference)
-        ),
-    }
+    let message =
+        format!("seed {seed} has no failure to shrink ({verdict}{colon}{reason}{within})");
+    let next = format!(
+        "synod sweep {}, which lists the failing seeds",
+        super::quoted(&scenario.reference)
+    );
+    Error::usage(message, next)
 }
 
 fn document(scenario: &Scenario, point: &Point, seed: u64, shrunk: &Shrunk, text: &str) -> Json {

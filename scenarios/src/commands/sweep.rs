@@ -177,17 +177,12 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
 fn has_open_curves(plan: &Plan, args: &SweepArgs) -> Result<bool, Error> {
     let open = curve::open(&plan.points).len();
     if open > 0 && args.dry_run {
-        return Err(Error::Usage {
-            message: "a curve has no estimate, since its loads follow from a search for the peak"
-                .to_owned(),
-            next: "the same command without --dry-run".to_owned(),
-        });
+        let message = "a curve has no estimate, since its loads follow from a search for the peak";
+        return Err(Error::usage(message, "the same command without --dry-run"));
     }
     if (1..plan.points.len()).contains(&open) {
-        return Err(Error::Usage {
-            message: "some of these scenarios have `curve`, and others do not".to_owned(),
-            next: "one command for each of the two groups".to_owned(),
-        });
+        let message = "some of these scenarios have `curve`, and others do not";
+        return Err(Error::usage(message, "one command for each of the two groups"));
     }
     Ok(open > 0)
 }

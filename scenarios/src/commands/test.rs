@@ -391,7 +391,7 @@ pub(super) fn references(paths: &[String], filters: &[String]) -> Result<Vec<Str
             [] => "these folders contain no scenario (no .toml file)".to_owned(),
             filters => format!("no scenario has {} in its path", filters.join(" or ")),
         };
-        return Err(Error::Nothing { message, next: "synod list scenarios".into() });
+        return Err(Error::nothing(message, "synod list scenarios"));
     }
     Ok(distinct(found))
 }

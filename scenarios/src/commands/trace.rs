@@ -42,10 +42,9 @@ pub(crate) fn trace(
     check(&args.view, format)?;
     let Chosen { scenario, point, place, seed, again } = chosen(args, terminal)?;
     if args.record.is_some() && format == Format::Json {
-        let message =
-            "--record writes Markdown, so it cannot be used with --format json".to_owned();
-        let next = "the same command without one of them".into();
-        return Err(Error::Usage { message, next });
+        let message = "--record writes Markdown, so it cannot be used with --format json";
+        let next = "the same command without one of them";
+        return Err(Error::usage(message, next));
     }
     if let Some(file) = &args.record {
         return record(&scenario, &point, seed, file.as_deref(), terminal);
@@ -156,7 +155,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
     if !folder.join(results::MANIFEST).is_file() {
         if args.number.is_some() || name.ends_with("/latest") {
             let message = format!("there is no sweep in {}", super::quoted(name));
-            return Err(Error::Usage { message, next: "synod trace SCENARIO --seed N".into() });
+            return Err(Error::usage(message, "synod trace SCENARIO --seed N"));
         }
         let (scenario, point) = super::one(name, &over.edits(), Some(honoured::TRACE), terminal)?;
         let seed = super::seed(*seed, &scenario, terminal);
@@ -193,7 +192,7 @@ fn chart((point, run): (&Point, &TracedRun), view: &ViewArgs, file: &Path) -> Re
     if window[0] >= window[1] {
         let message =
             format!("--from and --to leave nothing to draw of a run that ends at {ended} s");
-        return Err(Error::Usage { message, next: "the same command without them".into() });
+        return Err(Error::usage(message, "the same command without them"));
     }
     let title = crate::output::outcome::title(&experience);
     let lanes = course.chart(&format!("seed {}", run.outcome.seed), title, window);
@@ -214,8 +213,8 @@ fn record(
     if sections.is_empty() {
         let (protocol, problem) = (point.entry.name, point.entry.problem);
         let message = format!("{protocol} has no decision record: it solves {problem}");
-        let next = "synod list protocols, and choose one that solves decision".into();
-        return Err(Error::Usage { message, next });
+        let next = "synod list protocols, and choose one that solves decision";
+        return Err(Error::usage(message, next));
     }
     let page = Page {
         scenario: &scenario.name,
@@ -247,14 +246,14 @@ fn save(file: &RunFile, path: &Path, terminal: &mut Terminal) -> Result<u8, Erro
 /// Refuses what cannot be shown, before anything runs.
 pub(super) fn check(view: &ViewArgs, format: Format) -> Result<(), Error> {
     if view.export.is_some() && format == Format::Json {
-        let message = "--export cannot be used with --format json".to_owned();
-        return Err(Error::Usage { message, next: "--export ndjson".into() });
+        let message = "--export cannot be used with --format json";
+        return Err(Error::usage(message, "--export ndjson"));
     }
     if let (Some(from), Some(to)) = (view.from, view.to)
         && from > to
     {
         let message = format!("--from {from} is after --to {to}");
-        return Err(Error::Usage { message, next: format!("--from {to} --to {from}") });
+        return Err(Error::usage(message, format!("--from {to} --to {from}")));
     }
     Ok(())
 }

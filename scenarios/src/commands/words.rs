@@ -144,7 +144,7 @@ impl<'a> Words<'a> {
             ),
             _ => return Ok(()),
         };
-        Err(Error::Usage { message, next })
+        Err(Error::usage(message, next))
     }
 
     fn tell(&self, meaning: &Meaning, terminal: &Terminal) {

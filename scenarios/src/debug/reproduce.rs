@@ -187,13 +187,11 @@ impl TracedRun {
         let Reader { links, is_done, .. } = reader;
         if let Some(last) = steps.last().filter(|_| is_done) {
             let (limit, at) = (MOST_BYTES >> 30, last.at);
-            return Err(Error::Usage {
-                message: format!(
-                    "this needs the steps in memory, and they pass the limit of {limit} GB at {at} s"
-                ),
-                next: "the same with an earlier --to, or --export ndjson, which has no limit"
-                    .into(),
-            });
+            let message = format!(
+                "this needs the steps in memory, and they pass the limit of {limit} GB at {at} s"
+            );
+            let next = "the same with an earlier --to, or --export ndjson, which has no limit";
+            return Err(Error::usage(message, next));
         }
         Ok(Trace { steps, links: links.unwrap_or_default(), schedule })
     }

@@ -398,12 +398,9 @@ fn not_found(reference: &str) -> Error {
     if ["2pc", "3pc", "twophasecommit", "threephasecommit"]
         .contains(&letters.to_lowercase().as_str())
     {
-        let message = "Synod has no two-phase commit, nor any other protocol for atomic commitment"
-            .to_owned();
-        return Error::Usage {
-            message,
-            next: "synod list protocols, or docs/write-a-protocol.md to add it".to_owned(),
-        };
+        let message = "Synod has no two-phase commit, nor any other protocol for atomic commitment";
+        let next = "synod list protocols, or docs/write-a-protocol.md to add it";
+        return Error::usage(message, next);
     }
     if let Some(family) = systems::without_preset(reference) {
         let rest = match family.protocol {
@@ -413,8 +410,8 @@ fn not_found(reference: &str) -> Error {
             None => "which Synod does not have yet".to_owned(),
         };
         let message = format!("`{reference}` has no preset. It uses {}, {rest}", family.method);
-        let next = "synod explain, for the protocols and systems that there are".to_owned();
-        return Error::Usage { message, next };
+        let next = "synod explain, for the protocols and systems that there are";
+        return Error::usage(message, next);
     }
     let names: Vec<&str> = BUILT_IN.iter().map(|(name, _)| name.as_str()).collect();
     let stems: Vec<&str> = names.iter().filter_map(|name| name.rsplit('/').next()).collect();
@@ -429,7 +426,7 @@ fn not_found(reference: &str) -> Error {
         let quoted: Vec<String> = near.iter().map(|near| format!("`{near}`")).collect();
         message += &format!("; did you mean {}?", quoted.join(" or "));
     }
-    Error::Usage { message, next: format!("{LIST}, or synod list protocols") }
+    Error::usage(message, format!("{LIST}, or synod list protocols"))
 }
 
 fn shown(path: &Path) -> String {

@@ -210,7 +210,7 @@ fn unknown(key: &str, protocol: &str) -> Error {
     } else {
         format!("a key of {}, but not of {protocol}", owners.join(", "))
     };
-    Error::Usage { message: format!("`{key}` is {what}"), next }
+    Error::usage(format!("`{key}` is {what}"), next)
 }
 
 /// The names in the value of `agents`; none if it is a number, or several.
@@ -399,9 +399,8 @@ impl Word {
             other => return Ok(vec![other.clone()]),
         };
         let ends = text(&keys["target"]);
-        let refuse = |message: String| Error::Usage {
-            message,
-            next: "write it like cut=frankfurt:london at=5s for=2s".to_owned(),
+        let refuse = |message: String| {
+            Error::usage(message, "write it like cut=frankfurt:london at=5s for=2s")
         };
         let Some((one, other)) =
             ends.split_once(':').filter(|(one, other)| one != other && !ends.contains(','))

@@ -92,10 +92,9 @@ pub(crate) fn write(
     let has_values =
         !chart.is_about_measures || !chart.measures.is_empty() || named(file).is_none();
     let Some(picture) = chart.picture("chart", frame(file))?.filter(|_| has_values) else {
-        return Err(Error::Nothing {
-            message: format!("no run has a value for the chart {}", clean(&file.to_string_lossy())),
-            next: "--chart METRIC.pdf, with one of: synod list metrics".into(),
-        });
+        let message =
+            format!("no run has a value for the chart {}", clean(&file.to_string_lossy()));
+        return Err(Error::nothing(message, "--chart METRIC.pdf, with one of: synod list metrics"));
     };
     save(file, &picture)
 }

@@ -33,16 +33,13 @@ pub(crate) fn write(
     let Drawing { pictures, left_out } = tables.draw_asked(chart, figure::frame(file))?;
     let Some(first) = pictures.first() else {
         let reason = left_out.unwrap_or_else(|| "its table has no rows".to_owned());
-        return Err(Error::Nothing {
-            message: format!(
-                "these runs have no data for the chart `{}`: {reason}",
-                chart.spec.name
-            ),
-            next: format!(
-                "synod report {}, which lists the charts that have data",
-                crate::base::diagnostic::quoted(&dir.to_string_lossy())
-            ),
-        });
+        let message =
+            format!("these runs have no data for the chart `{}`: {reason}", chart.spec.name);
+        let next = format!(
+            "synod report {}, which lists the charts that have data",
+            crate::base::diagnostic::quoted(&dir.to_string_lossy())
+        );
+        return Err(Error::nothing(message, next));
     };
     figure::save(file, first)?;
     let count = pictures.len();

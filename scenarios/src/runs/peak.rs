@@ -88,7 +88,7 @@ fn round(rate: f64, digits: u32) -> f64 {
 
 fn refusal(point: &Point, reason: &str, next: &str) -> Error {
     let message = format!("{} has no curve: {reason}", with_protocol(point, None));
-    Error::Usage { message, next: next.to_owned() }
+    Error::usage(message, next)
 }
 
 /// Why a point cannot have a curve, if its settings alone tell.

@@ -116,9 +116,8 @@ impl Plan {
     /// # Errors
     /// When they do not agree, when there is nothing to run, or far too much.
     pub fn new(mut scenarios: Vec<Scenario>, seeds: Option<Seeds>) -> Result<Self, Error> {
-        let usage = |message: String, next: &str| Error::Usage { message, next: next.to_owned() };
         let Some(first) = scenarios.first() else {
-            return Err(usage("no scenario was named".into(), "synod list scenarios"));
+            return Err(Error::usage("no scenario was named", "synod list scenarios"));
         };
         let agreed = first.seeds.clone();
         if let (None, Some(other)) = (&seeds, scenarios.iter().find(|other| other.seeds != agreed))
@@ -128,7 +127,7 @@ impl Plan {
                  one set of seeds",
                 first.name, other.name, other.seeds
             );
-            return Err(usage(
+            return Err(Error::usage(
                 message,
                 "add --seeds 0..1000 to run both; or write a fault of the first as a word, such as crash=leader",
             ));
@@ -136,7 +135,8 @@ impl Plan {
         for (index, scenario) in scenarios.iter().enumerate() {
             if scenarios[..index].iter().any(|other| other.name == scenario.name) {
                 let message = format!("two scenarios are called `{}`", scenario.name);
-                return Err(usage(message, "sweep each by itself, or give each its own `name`"));
+                let next = "sweep each by itself, or give each its own `name`";
+                return Err(Error::usage(message, next));
             }
         }
         let seeds = seeds.unwrap_or(agreed);
@@ -155,7 +155,7 @@ impl Plan {
             let message = format!(
                 "each seed is one of {count} recorded questions, so the seeds {seeds} would repeat some"
             );
-            return Err(usage(message, &format!("use --seeds 0..{count}")));
+            return Err(Error::usage(message, format!("use --seeds 0..{count}")));
         }
         crate::load::identity::tell_apart(&mut points);
         let parameters = Parameter::of(&points);
@@ -181,11 +181,11 @@ impl Plan {
         };
         if plan.seeds.is_empty() {
             let message = format!("the range of seeds {} is empty", plan.seeds);
-            return Err(Error::Nothing { message, next: "add --seeds 0..100".into() });
+            return Err(Error::nothing(message, "add --seeds 0..100"));
         }
         match plan.seeds.len().checked_mul(plan.points.len() as u64) {
             Some(runs) if runs <= MOST_RUNS => Ok(plan),
-            _ => Err(usage(
+            _ => Err(Error::usage(
                 format!(
                     "{} points × {} seeds exceed the maximum of {MOST_RUNS} runs",
                     plan.points.len(),

@@ -72,9 +72,9 @@ impl PlanFile {
     }
 
     fn read_unpinned(dir: &Path) -> Result<(Self, Json), Error> {
-        let manifest = manifest(dir)?.ok_or_else(|| Error::Usage {
-            message: format!("{} has no {MANIFEST}, so it holds no sweep", dir.display()),
-            next: format!("synod sweep SCENARIO -o {}", dir.display()),
+        let manifest = manifest(dir)?.ok_or_else(|| {
+            let message = format!("{} has no {MANIFEST}, so it holds no sweep", dir.display());
+            Error::usage(message, format!("synod sweep SCENARIO -o {}", dir.display()))
         })?;
         let recipe = parse(&manifest, dir)?;
         Ok((recipe.ok_or_else(|| foreign(dir, "its manifest is incomplete"))?, manifest))

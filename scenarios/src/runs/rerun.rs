@@ -52,10 +52,7 @@ pub fn find(folder: &Path, run: u64) -> Result<Recorded, Error> {
     if run >= plan.runs() {
         let (shown, runs) = (folder.display(), plan.runs());
         let message = format!("the sweep in {shown} has no run {run}: it has {runs} runs");
-        return Err(Error::Usage {
-            message,
-            next: format!("--run N, with N from 0 to {}", runs - 1),
-        });
+        return Err(Error::usage(message, format!("--run N, with N from 0 to {}", runs - 1)));
     }
     let (at, seed) = plan.locate(run);
     let owner = plan.ranges.iter().position(|range| range.contains(&at));
@@ -148,14 +145,14 @@ pub(crate) fn most_telling(
         }
     }
     let message = format!("{} has no such run", path.display());
-    chosen.ok_or(Error::Usage { message, next: "synod trace SCENARIO --seed N".into() })
+    chosen.ok_or(Error::usage(message, "synod trace SCENARIO --seed N"))
 }
 
 /// That `verb` was given the folder of a sweep and no run of it.
 pub fn which(verb: &str, folder: &Path) -> Error {
     let shown = folder.display();
     let message = format!("{shown} is the folder of a sweep; choose a run with --run or --only");
-    Error::Usage { message, next: format!("synod {verb} {shown} --run 0") }
+    Error::usage(message, format!("synod {verb} {shown} --run 0"))
 }
 
 /// The cells of a run by column.
@@ -187,16 +184,14 @@ fn row(folder: &Path, run: u64) -> Result<BTreeMap<String, String>, Error> {
             format!("--run N, with N from 0 to {}", rows - 1),
         ),
     };
-    Err(Error::Usage { message, next })
+    Err(Error::usage(message, next))
 }
 
 /// The configurations that a command selects among stored runs. Any other edit is refused.
 pub(crate) fn selected(edits: &Edits, command: &str) -> Result<Vec<String>, Error> {
     let names: Option<Vec<_>> = edits.set.iter().map(selection::names_in).collect();
     names.filter(|_| edits.profile.is_none()).map(|names| names.concat()).ok_or_else(|| {
-        Error::Usage {
-            message: "a stored run cannot be given other settings".to_owned(),
-            next: format!("synod {command} SCENARIO --seed N, with them"),
-        }
+        let message = "a stored run cannot be given other settings";
+        Error::usage(message, format!("synod {command} SCENARIO --seed N, with them"))
     })
 }

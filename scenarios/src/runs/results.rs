@@ -209,7 +209,7 @@ impl Folder {
             .and_then(|named| Some((named.parent()?.to_owned(), step(named)?, step(&dir)?)));
         let Some((out, name, id)) = whole else {
             let message = format!("{} is not the folder of a sweep", dir.display());
-            return Err(Error::Usage { message, next: "synod sweep SCENARIO".into() });
+            return Err(Error::usage(message, "synod sweep SCENARIO"));
         };
         Ok(Self { out, name, id, dir })
     }

@@ -297,8 +297,8 @@ impl RunFile {
                 bytes.len() >> 20,
                 LARGEST >> 20
             );
-            let next = "shorten the run: --set horizon=10s, or --set limits.events=1000000".into();
-            return Err(Error::Usage { message, next });
+            let next = "shorten the run: --set horizon=10s, or --set limits.events=1000000";
+            return Err(Error::usage(message, next));
         }
         crate::base::text_file::write(path, &bytes)?;
         Ok(bytes.len())

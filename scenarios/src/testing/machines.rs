@@ -105,8 +105,8 @@ fn task(
     }
     (task.first_seed, task.runs) = match options.seeds {
         Some(seeds) if (0..seeds.len()).any(|at| seeds.get(at) != seeds.get(0) + at) => {
-            let message = "a search takes its cases in a row".to_owned();
-            return Err(Error::Usage { message, next: "--seeds 100..200".to_owned() });
+            let message = "a search takes its cases in a row";
+            return Err(Error::usage(message, "--seeds 100..200"));
         }
         Some(seeds) => (seeds.get(0), seeds.len()),
         None if options.is_quick => (0, search["runs"].as_u64().unwrap_or(RUNS).div_ceil(10)),

@@ -237,9 +237,8 @@ const HELP: &str = "synod list agents, for the command of each coordinator";
 fn load(mechanism: &str, edits: &Edits) -> Result<Scenario, Error> {
     let reference = format!("{}{mechanism}", mechanism::PREFIX);
     let scenario = crate::commands::open_one(&reference, edits, Terminal::colours_errors())?;
-    Some(scenario).filter(|it| it.points.len() == 1).ok_or_else(|| Error::Usage {
-        message: "the coordinators of a job are compared with one value of each setting".into(),
-        next: HELP.into(),
+    Some(scenario).filter(|it| it.points.len() == 1).ok_or_else(|| {
+        Error::usage("the coordinators of a job are compared with one value of each setting", HELP)
     })
 }
 
@@ -266,10 +265,9 @@ fn refuse_other_requests(job: Job, args: &CompareArgs, written: &Written) -> Res
         (!args.metric.is_empty(), "--metric"),
     ];
     match requests.into_iter().find(|(is_made, _)| *is_made) {
-        Some((_, what)) => Err(Error::Usage {
-            message: format!("`compare {}` cannot take {what}", args.sides[0]),
-            next: HELP.into(),
-        }),
+        Some((_, what)) => {
+            Err(Error::usage(format!("`compare {}` cannot take {what}", args.sides[0]), HELP))
+        }
         None => Ok(()),
     }
 }

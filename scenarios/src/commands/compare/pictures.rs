@@ -58,10 +58,9 @@ pub(super) fn write(
         });
         if listed.is_some() || charts::is_listed(&name) {
             let Some(plan) = listed else {
-                return Err(Error::Nothing {
-                    message: format!("the chart `{name}` cannot combine stored sides"),
-                    next: format!("synod report DIR --chart {name}.png, for each folder"),
-                });
+                let message = format!("the chart `{name}` cannot combine stored sides");
+                let next = format!("synod report DIR --chart {name}.png, for each folder");
+                return Err(Error::nothing(message, next));
             };
             let folder = folder(args, &id)?;
             return crate::commands::report::write_file(file, (plan, folder.dir()), jobs, terminal);

@@ -111,7 +111,7 @@ impl Planned {
                 if !ours.keys().any(|seed| theirs.contains_key(seed)) {
                     let message =
                         format!("{} and {} have no seed in common", base.label, other.label);
-                    return Err(Error::Nothing { message, next: EXAMPLE.into() });
+                    return Err(Error::nothing(message, EXAMPLE));
                 }
             }
         }

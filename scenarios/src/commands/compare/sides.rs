@@ -255,7 +255,7 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Sides, 
             _ => None,
         };
         return Err(match varied {
-            Some(next) => Error::Usage { message, next },
+            Some(next) => Error::usage(message, next),
             None => usage(message),
         });
     }
@@ -382,7 +382,7 @@ fn agree(
         "{reference} has seeds {}, but an earlier side has {seeds}; all sides need the same seeds",
         scenario.seeds
     );
-    Err(Error::Usage { message, next: "add --seeds 0..300".into() })
+    Err(Error::usage(message, "add --seeds 0..300"))
 }
 
 /// A scenario, and what was laid over it.
@@ -482,12 +482,11 @@ fn values(scenario: &Scenario, by: &str, reference: &str) -> Result<Vec<String>,
             axes => format!("its axes are {}{}", axes.join(", "), did_you_mean(by, axes)),
         };
         let message = format!("{} does not sweep over `{}`: {named}", scenario.name, clean(by));
-        return Err(Error::Usage { message, next: next() });
+        return Err(Error::usage(message, next()));
     };
     if by == TOLERATES {
-        let message =
-            "`tolerates` gives each protocol its own size: compare the protocols".to_owned();
-        return Err(Error::Usage { message, next: "synod compare --help".into() });
+        let message = "`tolerates` gives each protocol its own size: compare the protocols";
+        return Err(Error::usage(message, "synod compare --help"));
     }
     Ok(axis.values.iter().map(|value| argument(&plain(value))).collect())
 }
@@ -508,7 +507,7 @@ fn known_protocol(name: &str) -> Result<(), Error> {
     }
     let (shown, near) = (clean(name), did_you_mean(name, &names));
     let message = format!("with --faults each side must be a protocol; `{shown}` is not one{near}");
-    Err(Error::Usage { message, next: "synod list protocols".into() })
+    Err(Error::usage(message, "synod list protocols"))
 }
 
 /// By what the points of a folder are sides.
@@ -544,7 +543,7 @@ impl Split {
                 clean(by),
                 names.join(", ")
             );
-            Error::Usage { message, next: "synod compare DIR --by KEY, with one of them".into() }
+            Error::usage(message, "synod compare DIR --by KEY, with one of them")
         })
     }
 }
@@ -646,7 +645,7 @@ fn matched(sides: &[Prepared]) -> Result<(), Error> {
             let message =
                 format!("{} has several protocols; a side must have only one", side.label());
             let next = "synod sweep SCENARIO --set protocol.kind=raft -o DIR, for each of them";
-            return Err(Error::Usage { message, next: next.into() });
+            return Err(Error::usage(message, next));
         }
     }
     let (base, ours) = (sides[0].label(), sides[0].keys());
@@ -661,7 +660,7 @@ fn matched(sides: &[Prepared]) -> Result<(), Error> {
                 side.label(),
                 theirs.len()
             );
-            return Err(Error::Usage { message, next: EXAMPLE.into() });
+            return Err(Error::usage(message, EXAMPLE));
         }
     }
     Ok(())

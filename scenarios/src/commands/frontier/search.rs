@@ -82,11 +82,9 @@ impl<'a> Search<'a> {
         let mut laid = args.scenario.over.edits();
         let written = Written::read(&args.scenario.scenario, &laid)?;
         if written.is_typed("expect") {
-            return Err(Error::Usage {
-                message: "a frontier looks for violations, and takes no limit".to_owned(),
-                next: "the same limit in a sweep, as in: synod raft nodes=3,5 crash=1,2 'rto<1s'"
-                    .to_owned(),
-            });
+            let message = "a frontier looks for violations, and takes no limit";
+            let next = "the same limit in a sweep, as in: synod raft nodes=3,5 crash=1,2 'rto<1s'";
+            return Err(Error::usage(message, next));
         }
         let has_expectations = written.has(key::EXPECT.path);
         written.complete(&mut laid, vec![CommandDefault::new("allow_unsafe", json!(true), "")]);
@@ -108,14 +106,9 @@ impl<'a> Search<'a> {
             let values: Vec<String> = axis.values.iter().map(|value| text(&plain(value))).collect();
             let is_count = [LIARS, CRASHES].contains(&axis.path.as_str());
             if let Some(wrong) = values.iter().find(|it| is_count && it.parse::<u16>().is_err()) {
-                return Err(Error::Usage {
-                    message: format!(
-                        "`{}` counts nodes, but has the value `{}`",
-                        axis.path,
-                        clean(wrong)
-                    ),
-                    next: format!("--over {}=0..3:1", axis.path),
-                });
+                let message =
+                    format!("`{}` counts nodes, but has the value `{}`", axis.path, clean(wrong));
+                return Err(Error::usage(message, format!("--over {}=0..3:1", axis.path)));
             }
             axes.push(Axis { path: axis.path, values });
         }
@@ -128,10 +121,9 @@ impl<'a> Search<'a> {
             let path = if liars { LIARS } else { CRASHES };
             axes.push(Axis { path: path.to_owned(), values: numbers(0, 3) });
         }
-        let count = axes.len();
-        let axes: [Axis; 2] = axes.try_into().map_err(|_| Error::Usage {
-            message: format!("there are {count} axes; a frontier has two"),
-            next: "--over protocol.nodes=4..10:1 --over liars=0..3:1".into(),
+        let axes = <[Axis; 2]>::try_from(axes).map_err(|axes: Vec<Axis>| {
+            let message = format!("there are {} axes; a frontier has two", axes.len());
+            Error::usage(message, "--over protocol.nodes=4..10:1 --over liars=0..3:1")
         })?;
         machines::refuse("frontier", std::slice::from_ref(point), &args.scenario.scenario)?;
         let counts_faults = axes.iter().any(|axis| [LIARS, CRASHES].contains(&axis.path.as_str()));

@@ -3,7 +3,6 @@
 use sim_core::time::Duration;
 
 use super::layout::Layout;
-use super::usage;
 use crate::base::diagnostic::{clean, quoted};
 use crate::base::error::Error;
 use crate::base::numbers::spoken;
@@ -129,7 +128,8 @@ impl Request {
 
         let mut first_file: Option<usize> = None;
         for word in std::mem::take(words) {
-            let invalid = |reason| usage(format!("invalid `{}`: {reason}", clean(&word)), EXAMPLE);
+            let invalid =
+                |reason| Error::usage(format!("invalid `{}`: {reason}", clean(&word)), EXAMPLE);
             if std::path::Path::new(&word).is_file() {
                 request.settings.push(clean(&word));
                 // The files of one cluster are read together.
@@ -149,7 +149,7 @@ impl Request {
             words.push(word);
         }
         if words.is_empty() {
-            return Err(usage("a review needs a system".to_owned(), EXAMPLE));
+            return Err(Error::usage("a review needs a system", EXAMPLE));
         }
         Ok(request)
     }

@@ -8,7 +8,6 @@ use super::ReviewArgs;
 use super::cases::{self, Case, NO_FAILURE};
 use super::layout::Layout;
 use super::request::{EXAMPLE, Request, phrase};
-use super::usage;
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::key;
@@ -113,10 +112,8 @@ impl<'a> System<'a> {
         let mut points =
             scenario::probe(&args.scenarios[0], &own, Terminal::colours_errors())?.points;
         if args.scenarios.len() > 1 || !args.over.is_empty() || points.len() != 1 {
-            return Err(usage(
-                "a review takes one system, with one value of each setting".to_owned(),
-                EXAMPLE,
-            ));
+            let message = "a review takes one system, with one value of each setting";
+            return Err(Error::usage(message, EXAMPLE));
         }
         let alone = points.swap_remove(0);
         let factor = counts.iter().rfind(|it| it.path() != COPIES[0]);
@@ -127,10 +124,8 @@ impl<'a> System<'a> {
 
         let entry = system.alone.entry;
         if !["log", "kv", "register"].contains(&entry.problem) {
-            return Err(usage(
-                format!("a review needs a log or a store, and {} is neither", entry.name),
-                EXAMPLE,
-            ));
+            let message = format!("a review needs a log or a store, and {} is neither", entry.name);
+            return Err(Error::usage(message, EXAMPLE));
         }
 
         let typed = COPIES
@@ -141,13 +136,13 @@ impl<'a> System<'a> {
         let reserved = RESERVED.into_iter().find(|(path, _)| system.written.has(path));
         if let Some((path, instead)) = typed.map(|path| (path, BY_LAYOUTS)).or(reserved) {
             let key = path.split_once('.').map_or(path, |(_, key)| key);
-            return Err(usage(format!("a review takes no `{key}`: {instead}"), EXAMPLE));
+            return Err(Error::usage(format!("a review takes no `{key}`: {instead}"), EXAMPLE));
         }
         if let [one, .., other] = system.counts()[..] {
             let message = format!(
                 "the file has {one} copies on {other} nodes, but a review has a copy on each node"
             );
-            return Err(usage(message, "leave the number of nodes out of the file"));
+            return Err(Error::usage(message, "leave the number of nodes out of the file"));
         }
         Ok(system)
     }
@@ -192,8 +187,8 @@ impl<'a> System<'a> {
         let deployment = layout.deployment(self.alone.simulation.controller().is_some());
         let (listed, has_racks) = (deployment.copies(), self.has_racks(request));
         if request.racks.is_some() && !self.alone.derived.system.is_some_and(|it| it.has_shards) {
-            let message = "racks= is for Kafka and Cassandra, which place their copies".to_owned();
-            return Err(usage(message, "the same command without it"));
+            let message = "racks= is for Kafka and Cassandra, which place their copies";
+            return Err(Error::usage(message, "the same command without it"));
         }
 
         if self.has_ring() && self.copies().is_some_and(|copies| copies < listed) {
@@ -201,7 +196,7 @@ impl<'a> System<'a> {
             if names_zones && !has_racks {
                 let message = format!("{} names zones, which the ring takes as racks", layout.name);
                 let next = "add racks=true if it has these, or else write only the regions";
-                return Err(usage(message, next));
+                return Err(Error::usage(message, next));
             }
             return Ok(if has_racks { layout.with_named_zones() } else { layout });
         }
@@ -213,13 +208,13 @@ impl<'a> System<'a> {
             ([region], [_]) if region.sites() == [&region.name] => {
                 Ok(Layout { parts: vec![format!("{}:{machines}", region.name)], ..layout })
             }
-            _ => Err(usage(
+            _ => Err(Error::usage(
                 format!(
                     "{} has {listed} machines with data, but the file has {machines} and no racks, so its copies \
                      may be on any of them",
                     layout.name
                 ),
-                &format!("give layouts= with all {machines}, or add racks=true"),
+                format!("give layouts= with all {machines}, or add racks=true"),
             )),
         }
     }
@@ -248,7 +243,7 @@ impl<'a> System<'a> {
         } else {
             "change the file".to_owned()
         };
-        Err(usage(message, &format!("give layouts= with that many copies, or {other}")))
+        Err(Error::usage(message, format!("give layouts= with that many copies, or {other}")))
     }
 
     pub(super) fn usual_layouts(&self) -> Vec<Layout> {
@@ -319,8 +314,8 @@ impl<'a> System<'a> {
         let point = &healthy.points[0];
         design.has_reads = key::READS.at(&point.resolved()).as_str().is_some_and(|it| it != "0%");
         if design.has_reads && request.write.is_some() {
-            let message = "the latency of a write cannot be measured among reads".to_owned();
-            return Err(usage(message, "the same command with reads=0%"));
+            let message = "the latency of a write cannot be measured among reads";
+            return Err(Error::usage(message, "the same command with reads=0%"));
         }
 
         let impossible =
@@ -328,7 +323,7 @@ impl<'a> System<'a> {
         if let Some(failure) = impossible.filter(|_| request.names_failures) {
             let message =
                 format!("{} has nothing on the other side of a {}", layout.name, failure.word());
-            return Err(usage(message, "choose other failures=, or leave that layout out"));
+            return Err(Error::usage(message, "choose other failures=, or leave that layout out"));
         }
         design.cases = cases::of(request, point, &self.written, design.shard.as_ref());
         design.edits.add(key::POINT.path, &design.cases.iter().map(Case::point).collect());

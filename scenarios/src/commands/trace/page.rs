@@ -27,7 +27,7 @@ pub(super) fn write(
     // A slip of the shell's completion must not replace the scenario.
     if !file.extension().is_some_and(|it| it == "html" || it == "htm") {
         let message = format!("--page writes HTML, but {} does not end in .html", file.display());
-        return Err(Error::Usage { message, next: format!("{again} --page failure.html") });
+        return Err(Error::usage(message, format!("{again} --page failure.html")));
     }
 
     let mut run = TracedRun::of(point, *seed)?;
@@ -64,9 +64,9 @@ pub(super) fn requests((point, run): (&Point, &TracedRun), file: &Path) -> Resul
     let subject = screen::of_run(point, run.outcome.seed);
     match requests.picture(&subject, figure::frame(file))? {
         Some(picture) => figure::save(file, &picture),
-        None => Err(Error::Usage {
-            message: "this run has no stream of requests to draw".to_owned(),
-            next: "the same command without --requests".to_owned(),
-        }),
+        None => Err(Error::usage(
+            "this run has no stream of requests to draw",
+            "the same command without --requests",
+        )),
     }
 }

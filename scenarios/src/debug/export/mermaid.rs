@@ -59,8 +59,8 @@ fn diagram(view: &TraceSelection<'_>, noted: &[StepKind], names: &Names) -> Resu
     if length > MOST_CHARACTERS {
         let message =
             format!("the diagram has {length} characters; Mermaid reads at most {MOST_CHARACTERS}");
-        let next = "narrow it with --from TIME --to TIME, --node NODE or --cause EVENT".into();
-        return Err(Error::Usage { message, next });
+        let next = "narrow it with --from TIME --to TIME, --node NODE or --cause EVENT";
+        return Err(Error::usage(message, next));
     }
     Ok(text)
 }

@@ -57,13 +57,12 @@ pub(super) fn refuse_harmless(words: &[Word], texts: &[&str]) -> Result<(), Erro
         if is_plain && !words.iter().any(is_bounded) {
             let (_, bound) = text.split_at(text.find(wrong).unwrap_or_default());
             let statistic = if wrong == '<' { "max" } else { "min" };
-            return Err(Error::Usage {
-                message: format!("no result is too bad for `{text}`: a limit says what must hold"),
-                next: format!(
-                    "write '{}'; or '{name}={statistic}{bound}', to expect that harm",
-                    text.replacen(wrong, &right.to_string(), 1)
-                ),
-            });
+            let message = format!("no result is too bad for `{text}`: a limit says what must hold");
+            let next = format!(
+                "write '{}'; or '{name}={statistic}{bound}', to expect that harm",
+                text.replacen(wrong, &right.to_string(), 1)
+            );
+            return Err(Error::usage(message, next));
         }
     }
     Ok(())

@@ -70,10 +70,8 @@ pub(crate) fn unknown(name: &str, known: &[String]) -> Error {
     let known: Vec<&str> = known.iter().take(LISTED).map(String::as_str).collect();
     let (near, all) = (did_you_mean(name, &known), known.join(", "));
     let example = nearest(name, &known).or(known.first().copied()).unwrap_or("NAME");
-    Error::Usage {
-        message: format!("no configuration is called `{}`: there are {all}{near}", clean(name)),
-        next: format!("the same command with --only {}", quoted(example)),
-    }
+    let message = format!("no configuration is called `{}`: there are {all}{near}", clean(name));
+    Error::usage(message, format!("the same command with --only {}", quoted(example)))
 }
 
 /// Refuses a name that none of these points has.

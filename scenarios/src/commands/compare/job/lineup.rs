@@ -92,7 +92,7 @@ impl Lineup {
             let message = format!(
                 "coordinators are compared for a team of at least {FEWEST} agents, but this one has {agents}"
             );
-            return Err(Error::Usage { message, next: HELP.into() });
+            return Err(Error::usage(message, HELP));
         }
 
         let has_price =

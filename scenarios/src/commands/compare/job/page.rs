@@ -30,10 +30,7 @@ pub(super) fn write(
         let frame = Frame { size: Size::SCREEN, ..Frame::default() };
         let picture =
             frontier::chart(grid).unwrap_or_else(|| chart::of(grid)).picture("chart", frame)?;
-        let nothing = || Error::Nothing {
-            message: "no run has a value for the chart".into(),
-            next: HELP.into(),
-        };
+        let nothing = || Error::nothing("no run has a value for the chart", HELP);
         figure::save(file, &picture.ok_or_else(nothing)?)?;
         terminal.wrote("chart", file)?;
     }
