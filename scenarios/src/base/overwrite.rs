@@ -89,25 +89,24 @@ pub(crate) fn is_server_file(path: &Path) -> bool {
     }
 }
 
-/// The files in which a sweep keeps its runs, beside its scenarios and the folder of its parts.
-const SWEEP_DATA: [&str; 16] = [
-    "manifest.json",
-    "capacity.csv",
+/// The tables of a sweep, whose rows depend on the seeds.
+pub(crate) const TABLES: [&str; 11] = [
     "decisions.csv",
     "failures.csv",
     "faults.csv",
     "hist.csv",
     "latency-over-time.csv",
     "plan.csv",
-    "points.csv",
-    "quorums.csv",
     "runs.csv",
     "series.csv",
     "service.csv",
     "throughput.csv",
     "timeline.csv",
-    "timing.csv",
 ];
+
+/// The other files in which a sweep keeps its runs, beside its scenarios and the folder of its parts.
+const SWEEP_DATA: [&str; 5] =
+    ["manifest.json", "capacity.csv", "points.csv", "quorums.csv", "timing.csv"];
 
 /// Whether this file holds data of a stored sweep. Many commands read these, each in its own way, so they are known by
 /// their place. The sweep itself writes them through `runs::results`, which does not ask here.
@@ -120,7 +119,7 @@ fn is_sweep_data(file: &Path) -> bool {
     }
     let name = name.to_string_lossy();
     let is_scenario = name.starts_with("scenario") && name.ends_with(".toml");
-    (is_scenario || SWEEP_DATA.contains(&&*name))
+    (is_scenario || TABLES.contains(&&*name) || SWEEP_DATA.contains(&&*name))
         && folder.join("manifest.json").is_file()
         && is_sweep(folder)
 }

@@ -8,23 +8,9 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use crate::base::error::Error;
+use crate::base::overwrite::TABLES;
 use crate::runs::plan_file::{self, PlanFile};
 use crate::runs::results::Folder;
-
-/// The tables, whose rows depend on the seeds.
-const TABLES: [&str; 11] = [
-    "decisions.csv",
-    "failures.csv",
-    "faults.csv",
-    "hist.csv",
-    "latency-over-time.csv",
-    "plan.csv",
-    "runs.csv",
-    "series.csv",
-    "service.csv",
-    "throughput.csv",
-    "timeline.csv",
-];
 
 /// What is made from the tables, and only by some commands.
 const REPORTS: [&str; 3] = ["brief.json", "points.csv", "report.html"];
