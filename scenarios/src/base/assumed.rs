@@ -17,6 +17,10 @@ pub(crate) const DEFAULT: &str = "default";
 pub(crate) const SHARED: &str = "the same for all compared protocols";
 
 impl Assumed {
+    pub(crate) fn new(path: &str, words: impl Into<String>, reason: &'static str) -> Self {
+        Self { path: path.to_owned(), words: words.into(), reason }
+    }
+
     #[cfg(feature = "command-line")]
     pub(crate) fn is_default(&self) -> bool {
         self.reason == DEFAULT

@@ -186,7 +186,7 @@ impl Derivation<'_> {
         if !self.has(path)
             && splice(self.root, path, Origin(0), settings_at(&value, Origin(0))).is_ok()
         {
-            self.assumed.push(Assumed { path: path.to_owned(), words: words.to_owned(), reason });
+            self.assumed.push(Assumed::new(path, words, reason));
         }
     }
 
@@ -242,7 +242,7 @@ impl Derivation<'_> {
         };
         if let Some(region) = form::regions(self.root).iter().find(has_first).filter(|_| is_open) {
             let words = format!("first leader in {}", clean(region));
-            self.assumed.push(Assumed { path: path.to_owned(), words, reason: USUAL });
+            self.assumed.push(Assumed::new(path, words, USUAL));
         }
     }
 
@@ -444,8 +444,7 @@ impl Derivation<'_> {
             _ => {}
         }
         named.retain(|(key, _)| !said(key));
-        let assumed =
-            |(key, words)| Assumed { path: format!("workload.{key}"), words, reason: DEFAULT };
+        let assumed = |(key, words)| Assumed::new(&format!("workload.{key}"), words, DEFAULT);
         self.assumed.extend(named.into_iter().map(assumed));
     }
 

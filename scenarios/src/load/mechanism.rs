@@ -73,11 +73,8 @@ pub(crate) fn inherited(root: &Settings, sources: &Sources) -> Vec<Assumed> {
             // The heading has the protocol, and a role is named with the agents that have it.
             if is_inherited && !["kind", "voters", "quorum"].contains(&key.as_str()) {
                 let words = format!("{key}={}", value_text(&plain(&field.settings)));
-                inherited.push(Assumed {
-                    path: format!("{section}.{key}"),
-                    words,
-                    reason: "from the use case",
-                });
+                let path = format!("{section}.{key}");
+                inherited.push(Assumed::new(&path, words, "from the use case"));
             }
         }
     }

@@ -84,14 +84,14 @@ pub(crate) fn assumed(
         && without_client > 0
     {
         let words = format!("no client beside {without_client} of {nodes} nodes");
-        return Some(Assumed { path: NODES_WITHOUT_CLIENT.to_owned(), words, reason: DEFAULT });
+        return Some(Assumed::new(NODES_WITHOUT_CLIENT, words, DEFAULT));
     }
 
     let loses_site = workload.clients_at == ClientsAt::Network
         && setup.faults.iter().any(|it| it.fault.is_loss_of_site());
     if loses_site && root.at(PLACEMENT).and_then(text_of) == Some("beside-nodes") {
         let words = "clients go down with their region".to_owned();
-        return Some(Assumed { path: LOST_CLIENTS.to_owned(), words, reason: DEFAULT });
+        return Some(Assumed::new(LOST_CLIENTS, words, DEFAULT));
     }
 
     let is_said = [PLACEMENT, key::CLIENTS_REACH.path].iter().any(|path| root.at(path).is_some());
@@ -102,7 +102,7 @@ pub(crate) fn assumed(
     }
     if !Placement::matters_in(setup) {
         let words = "clients outlive their region".to_owned();
-        return loses_site.then(|| Assumed { path: PLACEMENT.to_owned(), words, reason: DEFAULT });
+        return loses_site.then(|| Assumed::new(PLACEMENT, words, DEFAULT));
     }
 
     let has_sides = setup.faults.iter().any(|it| matches!(it.fault, Fault::Partition { .. }));
@@ -117,7 +117,7 @@ pub(crate) fn assumed(
         ClientsAt::Network if setup.network.regions.is_empty() => side.to_owned(),
         ClientsAt::Network => format!("{side} unless their region is cut off"),
     };
-    Some(Assumed { path: PLACEMENT.to_owned(), words, reason: DEFAULT })
+    Some(Assumed::new(PLACEMENT, words, DEFAULT))
 }
 
 /// The metrics of a point's clients beyond those of the whole cluster: of each region that has some, and of single

@@ -16,6 +16,7 @@ use sim_core::corrections::Correction;
 use sim_core::fault::FaultKind;
 use sim_core::settings::Settings;
 
+use crate::base::assumed::Assumed;
 use crate::base::diagnostic::{Diagnostic, draw};
 use crate::base::document::{items, table, take, text_of};
 use crate::base::edit::{Edit, Edits};
@@ -338,11 +339,8 @@ pub(crate) fn share_timing<E>(
     // Means and shares of a run with faults depend on its length.
     for point in scenarios.iter_mut().flat_map(|scenario| &mut scenario.points) {
         if are_unlike && !point.simulation.setup().faults.is_empty() {
-            point.derived.assumed.push(crate::base::assumed::Assumed {
-                path: Timing::KEY.to_owned(),
-                words: "all sides run as long as the slowest needs".to_owned(),
-                reason: "for a comparison",
-            });
+            let words = "all sides run as long as the slowest needs";
+            point.derived.assumed.push(Assumed::new(Timing::KEY, words, "for a comparison"));
         }
     }
     Ok(())

@@ -64,11 +64,7 @@ impl Case<'_> {
 
     /// Names what was assumed about a setting.
     pub(super) fn remark(&mut self, path: &str, words: impl Into<String>) {
-        self.assumed.push(Assumed {
-            path: path.to_owned(),
-            words: words.into(),
-            reason: "assumed",
-        });
+        self.assumed.push(Assumed::new(path, words, "assumed"));
     }
 
     /// Reports an error at a setting.

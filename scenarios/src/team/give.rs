@@ -223,7 +223,7 @@ fn describe(team: &Team, case: &mut Case<'_>, origin: Origin) {
         } else {
             "the protocol has no such setting, or another value replaces it"
         };
-        case.assumed.push(Assumed { path: TEAM.to_owned(), words, reason });
+        case.assumed.push(Assumed::new(TEAM, words, reason));
     }
 }
 

@@ -227,11 +227,7 @@ fn choose_victims(dividing: &[Lie], case: &mut Case<'_>) {
 
     if is_asked || are_used {
         let words = if are_used { "Byzantine agents deceive half of the honest ones" } else { "" };
-        case.assumed.push(Assumed {
-            path: AGAINST.to_owned(),
-            words: words.to_owned(),
-            reason: "as the strongest attack",
-        });
+        case.assumed.push(Assumed::new(AGAINST, words, "as the strongest attack"));
     }
 }
 

@@ -182,8 +182,7 @@ fn translate_rule(case: &mut Case<'_>) {
         && case.root.get("fault").is_some_and(|faults| !items(faults).is_empty())
     {
         let words = "a cascade escalates on the recorded answers, whatever the faults".to_owned();
-        let assumed = Assumed { path: CASCADE.to_owned(), words, reason: "a limit of the model" };
-        case.assumed.push(assumed);
+        case.assumed.push(Assumed::new(CASCADE, words, "a limit of the model"));
     }
 }
 
@@ -211,6 +210,6 @@ fn leave_alone(case: &mut Case<'_>) {
     }
     if take(case.root, "fault").is_some_and(|faults| !items(&faults.settings).is_empty()) {
         let words = "agents alone run without the faults".to_owned();
-        case.assumed.push(Assumed { path: "fault".to_owned(), words, reason: "as a baseline" });
+        case.assumed.push(Assumed::new("fault", words, "as a baseline"));
     }
 }

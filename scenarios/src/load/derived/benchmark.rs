@@ -113,7 +113,7 @@ impl Derivation<'_> {
             .is_some_and(|it| pace::usual_round_trip(&it) >= FAR);
         if has_distances && self.has("workload.payload") && !self.has("workload.tcp") {
             let words = "no TCP windows, which flatters large messages (tcp=true)".to_owned();
-            self.assumed.push(Assumed { path: "workload.tcp".to_owned(), words, reason: DEFAULT });
+            self.assumed.push(Assumed::new("workload.tcp", words, DEFAULT));
         }
 
         // These defaults can decide a ranking. A curve names them below its table.
@@ -134,7 +134,7 @@ impl Derivation<'_> {
         for (path, words) in named {
             let is_open = self.root.at(path).is_none_or(|it| it.origin == Origin(0));
             if is_open && !curve::is_asked(self.root) {
-                self.assumed.push(Assumed { path: path.to_owned(), words, reason: DEFAULT });
+                self.assumed.push(Assumed::new(path, words, DEFAULT));
             }
         }
     }

@@ -74,7 +74,7 @@ impl Derivation<'_> {
                 (key::TIMEOUT_FACTOR.path, of_growth(own)),
             ] {
                 if !self.has(path) && (has_turns || path != key::LEADER_VIEWS.path) {
-                    self.assumed.push(Assumed { path: path.to_owned(), words, reason: DEFAULT });
+                    self.assumed.push(Assumed::new(path, words, DEFAULT));
                 }
             }
         }

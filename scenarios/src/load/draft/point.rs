@@ -54,11 +54,7 @@ impl Draft<Context> {
 
     /// Names what was assumed about a setting.
     pub(super) fn remark(&mut self, path: &str, words: String) {
-        self.context.derived.assumed.push(Assumed {
-            path: path.to_owned(),
-            words,
-            reason: "assumed",
-        });
+        self.context.derived.assumed.push(Assumed::new(path, words, "assumed"));
     }
 }
 
@@ -118,8 +114,7 @@ pub(super) fn name_defaults(draft: &mut Draft<Context>) -> Step {
             "defaults = {DEFAULTS}, since `nodes` stands under [protocol]; defaults = {NEWEST} adds varying \
              delays, CPU time and fsync"
         );
-        let assumed =
-            Assumed { path: "defaults".to_owned(), words, reason: "from the form of the file" };
+        let assumed = Assumed::new("defaults", words, "from the form of the file");
         draft.context.derived.assumed.push(assumed);
     }
     Ok(())
