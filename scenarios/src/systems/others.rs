@@ -9,34 +9,26 @@ pub(crate) struct Family {
     pub(crate) protocol: Option<&'static str>,
 }
 
+const fn family(
+    names: &'static [&'static str],
+    method: &'static str,
+    protocol: Option<&'static str>,
+) -> Family {
+    Family { names, method, protocol }
+}
+
 const WITHOUT_PRESET: &[Family] = &[
-    Family {
-        names: &["mysql", "mariadb"],
-        method: "primary-backup replication",
-        protocol: Some("primary-backup"),
-    },
-    Family { names: &["zookeeper"], method: "Zab", protocol: None },
-    Family { names: &["mongodb", "mongo"], method: "pull-based replication", protocol: None },
-    Family {
-        names: &["tikv", "tidb", "nomad", "yugabytedb", "redpanda", "rqlite", "dqlite"],
-        method: "Raft",
-        protocol: Some("raft"),
-    },
-    Family {
-        names: &["spanner", "chubby", "dynamodb"],
-        method: "Multi-Paxos",
-        protocol: Some("multi-paxos"),
-    },
-    Family {
-        names: &["scylla", "scylladb", "voldemort"],
-        method: "read and write quorums",
-        protocol: Some("quorum-store"),
-    },
-    Family {
-        names: &["tigerbeetle"],
-        method: "Viewstamped Replication",
-        protocol: Some("viewstamped-replication"),
-    },
+    family(&["mysql", "mariadb"], "primary-backup replication", Some("primary-backup")),
+    family(&["zookeeper"], "Zab", None),
+    family(&["mongodb", "mongo"], "pull-based replication", None),
+    family(
+        &["tikv", "tidb", "nomad", "yugabytedb", "redpanda", "rqlite", "dqlite"],
+        "Raft",
+        Some("raft"),
+    ),
+    family(&["spanner", "chubby", "dynamodb"], "Multi-Paxos", Some("multi-paxos")),
+    family(&["scylla", "scylladb", "voldemort"], "read and write quorums", Some("quorum-store")),
+    family(&["tigerbeetle"], "Viewstamped Replication", Some("viewstamped-replication")),
 ];
 
 /// Systems whose preset has the name of what manages their failover: their names, that preset, and what it models.
