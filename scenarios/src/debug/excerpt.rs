@@ -22,6 +22,7 @@ const EVENTS: u64 = 200_000;
 /// The most main steps that are kept without those around them.
 const MOST_MAIN: usize = 50_000;
 
+#[derive(Default)]
 pub(super) struct Excerpt {
     /// The time of the first violation, or zero.
     focus: Time,
@@ -55,12 +56,7 @@ impl Excerpt {
                 false => Time::ZERO,
             },
             operations: named.into_iter().map(str::to_owned).collect(),
-            earlier: VecDeque::new(),
-            steps: VecDeque::new(),
-            bytes: [0; 2],
-            later: 0,
-            count: 0,
-            service: ServiceRecord::default(),
+            ..Self::default()
         }
     }
 

@@ -14,6 +14,7 @@ use sim_core::time::Duration;
 use crate::load::draft::sites::least_lag;
 use crate::load::point::Point;
 
+#[derive(Default)]
 pub(crate) struct Copies {
     /// The nodes that keep the data.
     all: Vec<NodeId>,
@@ -67,15 +68,8 @@ impl Copies {
         );
         let lag = serde_json::from_value(protocol["lag"].clone())
             .unwrap_or_else(|_| least_lag(&setup.network));
-        let mut copies = Self {
-            all: all.clone(),
-            per_key: number(&protocol["copies"]).unwrap_or(usize::MAX).min(all.len()),
-            certain: Vec::new(),
-            groups: Vec::new(),
-            regions: Vec::new(),
-            has_choice: false,
-            lag,
-        };
+        let per_key = number(&protocol["copies"]).unwrap_or(usize::MAX).min(all.len());
+        let mut copies = Self { all: all.clone(), per_key, lag, ..Self::default() };
 
         let levels = load["write_levels"].as_object().filter(|levels| !levels.is_empty());
         if point.simulation.controller().is_some() {
