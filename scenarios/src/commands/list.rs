@@ -129,7 +129,7 @@ pub(super) fn meanings(word: &str, is_verbose: bool) -> Vec<(String, Vec<String>
         }
     }
     // Protocols that give a key the same meaning share its lines.
-    let mut own: Vec<(Vec<&str>, Vec<String>)> = Vec::new();
+    let mut own: Vec<(&str, Vec<String>)> = Vec::new();
     for entry in crate::base::registry::entries() {
         let mut meanings = Vec::new();
         for (section, keys) in
@@ -161,13 +161,9 @@ pub(super) fn meanings(word: &str, is_verbose: bool) -> Vec<(String, Vec<String>
         if entry.problem == word {
             meanings.push(vec![format!("  The problem: {}.", entry.problem_summary)]);
         }
-        for meaning in meanings {
-            match own.iter_mut().find(|(_, known)| *known == meaning) {
-                Some((names, _)) => names.push(entry.name),
-                None => own.push((vec![entry.name], meaning)),
-            }
-        }
+        own.extend(meanings.into_iter().map(|meaning| (entry.name, meaning)));
     }
+    let mut own = grouped(own);
     own.sort_by_key(|(names, _)| std::cmp::Reverse(names.len()));
     for (names, lines) in own {
         let names = match names.len() {

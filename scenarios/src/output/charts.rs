@@ -277,14 +277,9 @@ impl Charts<'_> {
             .axes
             .iter()
             .filter(|axis| axis.values.len() > 1 && !PROTOCOL_AXES.contains(&axis.path.as_str()));
-        let mut best: Option<(&str, (bool, usize))> = None;
-        for axis in axes {
-            let rank = rank(&axis.path, axis.values.len());
-            if best.is_none_or(|(_, known)| rank > known) {
-                best = Some((&axis.path, rank));
-            }
-        }
-        best.map_or_else(|| "protocol".to_owned(), |(path, _)| path.to_owned())
+        // Of equals, the first.
+        let best = axes.rev().max_by_key(|axis| rank(&axis.path, axis.values.len()));
+        best.map_or_else(|| "protocol".to_owned(), |axis| axis.path.clone())
     }
 
     /// The charts of the answer, of what users saw, and of each region's users, over what was varied.

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::server_file::ServerFile;
 use super::{SYSTEMS, System};
 use crate::base::key;
+use crate::base::lists::push_new;
 use crate::formats::configuration::Node;
 
 /// The names under which the size of the cluster is taken, like a flag.
@@ -185,9 +186,7 @@ impl Reading {
     /// Notes a key of the system's known differences.
     pub(super) fn lacks(&mut self, key: &str) {
         assert!(self.rule_of(key).is_some(), "no difference has `{key}`");
-        if !self.file.not_modelled.iter().any(|known| known == key) {
-            self.file.not_modelled.push(key.to_owned());
-        }
+        push_new(&mut self.file.not_modelled, key.to_owned());
     }
 
     fn rule_of(&self, key: &str) -> Option<&'static str> {

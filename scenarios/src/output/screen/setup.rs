@@ -7,6 +7,7 @@ use sim_core::setup::{Gst, Setup};
 
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::key;
+use crate::base::lists::push_new;
 use crate::base::numbers::spoken_range;
 use crate::base::terminal::plural;
 use crate::load::identity::{identity, names_preset};
@@ -23,9 +24,7 @@ const NO_FAULTS: &str = "no faults";
 fn distinct(points: &[Point], of: impl Fn(&Point) -> String) -> Vec<String> {
     let mut values: Vec<String> = Vec::new();
     for value in points.iter().map(of) {
-        if !values.contains(&value) {
-            values.push(value);
-        }
+        push_new(&mut values, value);
         if values.len() > 2 * NAMED {
             break;
         }
