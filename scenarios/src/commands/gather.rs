@@ -215,15 +215,7 @@ pub(super) fn describe(job: &SweepJob<'_>) -> Result<Vec<Aggregate>, Error> {
         let deciding = recipe.until.as_ref().map(|until| until.metric.name);
         let (written, folds) = both(scenarios, || aggregates::empty(plan, deciding.as_slice()));
         written?;
-        let begun = Ending {
-            recipe,
-            shard,
-            adaptive: None,
-            made: 0,
-            folds: &folds,
-            judgements: &[],
-            code: None,
-        };
+        let begun = Ending::begun(recipe, shard, &folds);
         Manifest::of(plan, &begun, jobs).write(folder).map(|()| folds)
     })
 }

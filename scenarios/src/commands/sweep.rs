@@ -197,15 +197,7 @@ fn conclude_shard(
     let Finished { plan, recipe, folder, jobs, gathered: SweepResult { made, folds, .. } } =
         *finished;
     let planned = shard.runs(plan.runs());
-    let ending = Ending {
-        recipe,
-        shard: Some(shard),
-        adaptive: None,
-        made: *made,
-        folds,
-        judgements: &[],
-        code: None,
-    };
+    let ending = Ending { made: *made, ..Ending::begun(recipe, Some(shard), folds) };
     let mut document = manifest(plan, &ending, jobs);
     folder.write_manifest(&document)?;
     let dir = folder.dir().display();

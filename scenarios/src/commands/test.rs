@@ -443,15 +443,8 @@ fn one(
     let (made, code) = (findings.runs(), findings.status.code());
     if let (Some(folder), (_, Some(tables))) = (folder, tables) {
         tables.finish(folds)?;
-        let ending = Ending {
-            recipe,
-            shard: None,
-            adaptive: None,
-            made,
-            folds,
-            judgements: evaluated,
-            code: Some(code),
-        };
+        let begun = Ending::begun(recipe, None, folds);
+        let ending = Ending { made, judgements: evaluated, code: Some(code), ..begun };
         folder.write_manifest(&json!(Manifest::with(plan, &ending, Some(findings), jobs)))?;
         let command = screen::command(recipe, &plan.seeds, None);
         super::conclude::first_screen(

@@ -56,6 +56,17 @@ pub struct Ending<'a> {
     pub code: Option<u8>,
 }
 
+impl<'a> Ending<'a> {
+    /// That of a sweep in which nothing has been made or judged yet.
+    pub(crate) fn begun(
+        recipe: &'a PlanFile,
+        shard: Option<Shard>,
+        folds: &'a [Aggregate],
+    ) -> Self {
+        Self { recipe, shard, adaptive: None, made: 0, folds, judgements: &[], code: None }
+    }
+}
+
 /// The manifest. All but `host` is a function of the plan and the runs.
 pub fn manifest(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
     json!(Manifest::of(plan, ending, jobs))
