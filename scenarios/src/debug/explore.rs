@@ -98,7 +98,7 @@ fn within(simulation: &dyn Simulation, task: &Task, bounds: Bounds) -> Option<Fo
         found.failure = failure(&[], start);
         return Some(found);
     }
-    while !layer.is_empty() {
+    'layers: while !layer.is_empty() {
         let mut next = Vec::new();
         for (place, block) in layer.chunks(BLOCK).enumerate() {
             let after = |(order, choices): &Open| {
@@ -116,8 +116,7 @@ fn within(simulation: &dyn Simulation, task: &Task, bounds: Bounds) -> Option<Fo
             for (order, position) in reached {
                 if position.violation.is_some() {
                     found.failure = failure(&order, position);
-                    found.seen = seen.len();
-                    return Some(found);
+                    break 'layers;
                 }
                 if seen.insert(position.state) {
                     next.push((order, position.choices));
@@ -126,8 +125,7 @@ fn within(simulation: &dyn Simulation, task: &Task, bounds: Bounds) -> Option<Fo
             if seen.len() > task.most_states {
                 let tried = (place + 1) * BLOCK;
                 found.left = next.len() + layer.len().saturating_sub(tried);
-                found.seen = seen.len();
-                return Some(found);
+                break 'layers;
             }
         }
         layer = next;
