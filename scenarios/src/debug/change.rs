@@ -27,14 +27,14 @@ pub(crate) struct Change {
 type Part<'a> = (Option<&'a str>, &'a str);
 
 /// A struct, a tuple, a list, a map or a set.
-pub(crate) struct Compound<'a> {
+pub(super) struct Compound<'a> {
     pub(super) name: &'a str,
     brackets: [char; 2],
-    pub(crate) parts: Vec<Part<'a>>,
+    pub(super) parts: Vec<Part<'a>>,
 }
 
 impl<'a> Compound<'a> {
-    pub(crate) fn of(text: &'a str) -> Option<Self> {
+    pub(super) fn of(text: &'a str) -> Option<Self> {
         let open = text.find(['{', '[', '('])?;
         let name = text[..open].trim_end();
         if name.contains('"') {
@@ -80,7 +80,7 @@ impl<'a> Compound<'a> {
     }
 
     /// The one value within `Some(…)` or a newtype.
-    pub(crate) fn inner(&self) -> Option<&'a str> {
+    pub(super) fn inner(&self) -> Option<&'a str> {
         match self.parts[..] {
             [(None, value)] if self.brackets[0] == '(' => Some(value),
             _ => None,

@@ -4,7 +4,6 @@ pub(crate) mod policy;
 pub mod shrink;
 pub mod explore;
 pub(crate) mod event;
-pub(crate) mod change;
 pub mod export;
 #[cfg(feature = "command-line")]
 pub(crate) mod incident;
@@ -14,6 +13,7 @@ pub(crate) mod course;
 mod excerpt;
 #[cfg(feature = "command-line")]
 pub(crate) mod reproduce;
+pub(crate) mod change;
 pub(crate) mod explanation;
 pub(crate) mod account;
 pub(crate) mod search;

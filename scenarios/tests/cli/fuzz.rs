@@ -126,7 +126,8 @@ fn audits_find_a_mistake_before_it_does_harm_and_only_where_they_are_named() {
             .collect();
         desk.put("fixed.toml", fixed.join("\n"));
         // This case shrinks to two nodes of which one stays down, so only safety is guaranteed in it.
-        let held = if bug.ends_with("EP5") { "outside the fault model" } else { "and liveness held" };
+        let held =
+            if bug.ends_with("EP5") { "outside the fault model" } else { "and liveness held" };
         desk.says("test fixed.toml", 0, held);
     }
 }
@@ -148,6 +149,13 @@ fn a_stall_shows_last_states_and_repeated_messages_and_a_crash_its_torn_record()
     ] {
         assert!(said.out.contains(part), "{part}: {}", said.out);
     }
+}
+
+#[test]
+fn a_stall_shows_the_fields_of_a_state_that_is_wrapped_in_another() {
+    let line = "trace protocol:quorum-store crash=majority at=1s duration=6s liveness_timeout=2s";
+    let said = Desk::new("stall_wrapped").synod(&Vec::from_iter(line.split(' ')));
+    assert!(said.out.contains("n0  held: ") && !said.out.contains("Replica {"), "{}", said.out);
 }
 
 /// Cases that a search of the built-in protocols has found. None is a violation within the fault model now.

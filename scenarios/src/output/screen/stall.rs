@@ -4,7 +4,6 @@ use super::{Screen, WIDTH};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::spoken;
 use crate::base::terminal::wrapped;
-use crate::debug::change::Compound;
 use crate::debug::export::stall::{Stall, Traffic, Waiting};
 use crate::team::names::Names;
 
@@ -15,33 +14,42 @@ const STATE: usize = 420;
 const FIELD: usize = 56;
 
 /// The fields of a value that `Debug` wrote.
-fn fields(state: &str) -> Vec<String> {
-    let Some(value) = Compound::of(state) else { return vec![state.to_owned()] };
-    if let Some(inner) = value.inner() {
-        return fields(inner);
+fn fields(state: &str) -> Vec<&str> {
+    let Some((_, body)) = state.split_once(" { ") else { return vec![state] };
+    let (mut fields, mut depth, mut from) = (Vec::new(), 0_i32, 0);
+    for (at, letter) in body.char_indices() {
+        match letter {
+            '{' | '[' | '(' => depth += 1,
+            '}' | ']' | ')' if depth > 0 => depth -= 1,
+            ',' | '}' if depth == 0 => {
+                fields.push(body[from..at].trim());
+                from = at + 1;
+                if letter == '}' {
+                    break;
+                }
+            }
+            _ => {}
+        }
     }
-    let field = |(key, text): &(Option<&str>, &str)| {
-        key.map_or_else(|| (*text).to_owned(), |key| format!("{key}: {text}"))
-    };
-    value.parts.iter().map(field).collect()
+    fields
 }
 
 /// The fields in which a state differs from another one, each from where it does. If there are none, those that are not
 /// empty.
 fn abridged(state: &str, all: &[&str]) -> String {
-    let others: Vec<String> = all.iter().flat_map(|it| fields(it)).collect();
+    let others: Vec<&str> = all.iter().flat_map(|it| fields(it)).collect();
     let name = |field: &str| field.split(':').next().unwrap_or_default().to_owned();
     let mut shown = Vec::new();
     for field in fields(state) {
-        let Some(other) = others.iter().find(|it| **it != field && name(it) == name(&field)) else {
+        let Some(other) = others.iter().find(|it| **it != field && name(it) == name(field)) else {
             continue;
         };
         let same = field.chars().zip(other.chars()).take_while(|(one, other)| one == other);
         let same: usize = same.map(|(letter, _)| letter.len_utf8()).sum();
         shown.push(
             match field[..same].rfind(", ").filter(|_| field.len() > FIELD && same > FIELD / 2) {
-                Some(from) => format!("{}: …{}", name(&field), &field[from + 1..]),
-                None => field,
+                Some(from) => format!("{}: …{}", name(field), &field[from + 1..]),
+                None => field.to_owned(),
             },
         );
     }
@@ -49,7 +57,7 @@ fn abridged(state: &str, all: &[&str]) -> String {
         let is_empty = |field: &str| {
             [": []", ": {}", ": None", ": false"].iter().any(|empty| field.ends_with(empty))
         };
-        shown.extend(fields(state).into_iter().filter(|it| !is_empty(it)));
+        shown.extend(fields(state).into_iter().filter(|it| !is_empty(it)).map(str::to_owned));
     }
     clipped(&shown.iter().map(|field| clipped(field, FIELD)).collect::<Vec<_>>().join(", "), STATE)
 }
