@@ -494,7 +494,9 @@ impl OrderingProtocol for Minimmit {
 
     fn check_restart(&self, restarted: &Self, check: &mut RestartCheck<'_, Ordered<Self>>) {
         // A leader may propose and vote as soon as it has booted.
-        check.at_least("last vote", &self.state.voted, &restarted.state.voted);
+        if restarted.state.voted.view <= self.state.voted.view {
+            check.same("last vote", &self.state.voted, &restarted.state.voted);
+        }
         check.same("last nullify", &self.state.nullified, &restarted.state.nullified);
     }
 }

@@ -179,11 +179,11 @@ impl Protocol for Gossip {
         // Only the node that a client told has acknowledged a rumour.
         let after = check.restarted();
         // With a limited `memory`, it may have kept other rumours of its own in the place of these.
-        let is_as_full = after.known.len() >= self.known.len();
+        let is_full = check.config().memory.is_some_and(|most| after.known.len() >= most as usize);
         for item in self.known.items().filter(|item| item.hops == 0) {
             check.keeps(
                 format_args!("rumour {}", item.rumour),
-                after.known.get(item.rumour).is_some() || is_as_full,
+                after.known.get(item.rumour).is_some() || is_full,
             );
         }
     }
