@@ -424,6 +424,8 @@ pub struct ClusterView<'a, P: Protocol> {
     pub given: &'a [Request<P>],
     /// The correct nodes that are up, and the running processes of voters; none before a run.
     pub nodes: &'a [&'a P],
+    /// The instance of each of `nodes`. That of a node has the node's number.
+    pub instances: &'a [crate::values::id::InstanceId],
 }
 
 /// An effect that a handler requests.

@@ -314,7 +314,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         instances: &mut dyn Iterator<Item = InstanceId>,
         extras: &Extras,
     ) -> Vec<QuorumGroup> {
-        let states: Vec<&P> = instances.filter_map(|it| self.state(it)).collect();
+        let states = Vec::from_iter(instances.filter_map(|it| Some((it, self.state(it)?))));
         self.experiment
             .map_or_else(Vec::new, |experiment| experiment.quorum_groups(&states, extras))
     }

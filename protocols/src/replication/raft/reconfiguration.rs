@@ -172,14 +172,21 @@ pub(super) fn quorum_groups<M: Machine>(view: &ClusterView<'_, Raft<M>>) -> Vec<
     if count == n && !view.changes_members {
         return Vec::new();
     }
-    let latest = servers
-        .iter()
-        .max_by_key(|server| (server.log.last().term, server.log.last().index, server.commit));
-    // A change that is not committed can be undone, so the members before it count too.
-    // Where it counts once it is applied, they also do for a server that has not heard of the commit.
-    let heard = |latest: &Raft<M>| match view.config.member_changes_at {
-        ChangesAt::Apply => servers.iter().map(|server| server.commit).min().unwrap_or(0),
-        ChangesAt::Append => latest.commit,
+    let recency =
+        |server: &Raft<M>| (server.log.last().term, server.log.last().index, server.commit);
+    let latest = servers.iter().max_by_key(|server| recency(server));
+
+    // A change that is not committed can be undone, so the members before it count too. Where it counts once it is
+    // applied, they also do until the best candidate among the new members has heard of the commit.
+    let heard = |latest: &Raft<M>| {
+        let (ChangesAt::Apply, Some((_, members))) =
+            (view.config.member_changes_at, latest.members.latest())
+        else {
+            return latest.commit;
+        };
+        let all = view.instances.iter().zip(servers);
+        let candidates = all.filter(|(instance, _)| members.contains(NodeId(instance.0)));
+        candidates.max_by_key(|(_, server)| recency(server)).map_or(0, |(_, best)| best.commit)
     };
     let known =
         latest.map_or([None; 2], |it| [it.members.latest(), it.members.committed(heard(it), true)]);
