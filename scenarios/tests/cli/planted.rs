@@ -73,6 +73,17 @@ fn what_searches_have_found_in_the_protocols_stays_fixed() {
 }
 
 #[test]
+fn an_excuse_for_a_failure_reaches_no_further_than_its_reason() {
+    let desk = Desk::new("planted-excuses");
+    let told = desk.synod(&["run", input("restarted-spare.toml").to_str().unwrap()]).out;
+    assert!(told.contains("FAIL") && !told.contains("Outside the fault model"), "{told}");
+
+    let edited = input("edited-before-corruption.toml");
+    let told = desk.synod(&["run", edited.to_str().unwrap(), "--seed", "1"]).out;
+    assert!(told.contains("40 % of the attacks succeeded"), "{told}");
+}
+
+#[test]
 #[ignore = "long: a search"]
 fn storms_and_aimed_faults_do_not_depend_on_the_threads() {
     let desk = Desk::new("planted-threads");

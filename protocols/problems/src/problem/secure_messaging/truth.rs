@@ -42,6 +42,8 @@ pub(super) struct Truth {
     requests: SortedMap<OpId, (NodeId, Request, Time)>,
     accepted: SortedSet<(NodeId, OpId)>,
     pub(super) corrupt: NodeSet,
+    /// When each of these became corrupt.
+    corrupted: SortedMap<NodeId, Time>,
     stolen: SortedSet<PublicKey>,
     /// When a key ceased to be good.
     ended: SortedMap<PublicKey, Time>,
@@ -60,6 +62,7 @@ impl Truth {
             requests: SortedMap::new(),
             accepted: SortedSet::new(),
             corrupt: NodeSet::EMPTY,
+            corrupted: SortedMap::new(),
             stolen: SortedSet::new(),
             ended: SortedMap::new(),
             revoked: SortedMap::new(),
@@ -114,6 +117,7 @@ impl Truth {
             }
             Event::Corrupted => {
                 self.corrupt.insert(node);
+                self.corrupted.entry(node).or_insert(at);
                 Vec::new()
             }
             Event::Indicated { answers, indication } => {
@@ -264,15 +268,15 @@ impl Truth {
     }
 
     /// Whether an accepted log lacks what was acknowledged the grace before the audit was asked for.
-    /// An agent that is corrupt by now may have kept its acknowledgements from everybody.
+    /// An agent that became corrupt within the grace may have kept that acknowledgement from everybody.
     fn blindness(&self, answers: Option<OpId>, entries: &[LogEntry]) -> Option<Breach> {
         let (_, _, asked) = self.requests.get(&answers?)?;
         // An honest log has what was recorded in nearly that order, so each search begins where the last ended.
         let mut next = 0_usize;
-        let mut due = self
-            .recorded
-            .iter()
-            .filter(|(at, entry)| *at + self.grace <= *asked && !self.corrupt.contains(entry.by));
+        let mut due = self.recorded.iter().filter(|(at, entry)| {
+            let spread = *at + self.grace;
+            spread <= *asked && self.corrupted.get(&entry.by).is_none_or(|since| spread <= *since)
+        });
         let lacks = |(_, entry): &(Time, LogEntry)| {
             if entries.get(next) == Some(entry) {
                 next += 1;
