@@ -7,7 +7,7 @@ use crate::interface::protocol::{ClusterView, QuorumGroup};
 use crate::interface::protocol::{Contract, Protocol};
 use crate::interface::workload::Workload;
 use crate::values::extras::Extras;
-use crate::values::id::InstanceId;
+use crate::values::id::NodeSet;
 
 /// An experiment with protocol `P`.
 pub struct Experiment<P: Protocol> {
@@ -43,7 +43,7 @@ impl<P: Protocol> Experiment<P> {
     /// Returns the groups that need a quorum, as these nodes know them.
     pub(crate) fn quorum_groups(
         &self,
-        nodes: &[(InstanceId, &P)],
+        nodes: (&NodeSet, &[&P]),
         extras: &Extras,
     ) -> Vec<QuorumGroup> {
         self.view(nodes, extras, P::quorum_groups)
@@ -51,12 +51,11 @@ impl<P: Protocol> Experiment<P> {
 
     pub(crate) fn view<T>(
         &self,
-        nodes: &[(InstanceId, &P)],
+        (running, nodes): (&NodeSet, &[&P]),
         extras: &Extras,
         look: impl FnOnce(&ClusterView<'_, P>) -> T,
     ) -> T {
         let Self { config, workload, load, setup } = self;
-        let (instances, nodes): (Vec<InstanceId>, Vec<&P>) = nodes.iter().copied().unzip();
         look(&ClusterView {
             config,
             extras,
@@ -66,8 +65,8 @@ impl<P: Protocol> Experiment<P> {
                 || setup.faults.iter().any(|spec| matches!(spec.fault, Fault::Members { .. })),
             load,
             given: &given::<P::Problem>(load, workload),
-            nodes: &nodes,
-            instances: &instances,
+            nodes,
+            running,
         })
     }
 }

@@ -29,7 +29,7 @@ use crate::interface::rising::{Readings, RisingNumber};
 #[expect(deprecated, reason = "programs may name it here")]
 pub use crate::renamed::Objection;
 use crate::values::extras::{ExtraKeys, Extras};
-use crate::values::id::{Cluster, NodeId, OpId};
+use crate::values::id::{Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::Ratio;
 pub use crate::values::settings::ConfigError;
 use crate::values::time::Duration;
@@ -424,8 +424,8 @@ pub struct ClusterView<'a, P: Protocol> {
     pub given: &'a [Request<P>],
     /// The correct nodes that are up, and the running processes of voters; none before a run.
     pub nodes: &'a [&'a P],
-    /// The instance of each of `nodes`. That of a node has the node's number.
-    pub instances: &'a [crate::values::id::InstanceId],
+    /// The nodes of the cluster whose states stand first in `nodes`, in the same order.
+    pub running: &'a NodeSet,
 }
 
 /// An effect that a handler requests.

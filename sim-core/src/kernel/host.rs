@@ -112,7 +112,7 @@ impl<P: Protocol> ErasedExperiment for Experiment<P> {
 
     fn prepare(&self, extras: &Extras, seed: u64) -> Extras {
         let mut of_run = extras.for_seed(seed);
-        self.view(&[], extras, |view| P::prepare(view, &mut of_run));
+        self.view((&NodeSet::EMPTY, &[]), extras, |view| P::prepare(view, &mut of_run));
         of_run
     }
 
@@ -314,9 +314,16 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         instances: &mut dyn Iterator<Item = InstanceId>,
         extras: &Extras,
     ) -> Vec<QuorumGroup> {
-        let states = Vec::from_iter(instances.filter_map(|it| Some((it, self.state(it)?))));
-        self.experiment
-            .map_or_else(Vec::new, |experiment| experiment.quorum_groups(&states, extras))
+        let Some(experiment) = self.experiment else { return Vec::new() };
+        let (mut running, mut states) = (NodeSet::EMPTY, Vec::new());
+        for instance in instances {
+            let Some(state) = self.state(instance) else { continue };
+            states.push(state);
+            if instance.0 < experiment.setup.nodes {
+                running.insert(NodeId(instance.0));
+            }
+        }
+        experiment.quorum_groups((&running, &states), extras)
     }
 
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>) {

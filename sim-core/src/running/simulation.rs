@@ -38,7 +38,7 @@ use crate::values::corrections::Correction;
 use crate::values::digest::Digest;
 use crate::values::edition::Edition;
 use crate::values::extras::{ExtraKeys, Extras};
-use crate::values::id::NodeId;
+use crate::values::id::{NodeId, NodeSet};
 use crate::values::schema::{JsonSchema as _, Schema, SchemaGenerator};
 use crate::values::settings::{ConfigError, Settings, SettingsError, SettingsErrorKind};
 use crate::values::time::{Duration, Time};
@@ -494,7 +494,7 @@ macro_rules! simulate {
 
         fn has_fixed_tolerance(&self) -> bool {
             self.experiment()
-                .quorum_groups(&[], &self.extras())
+                .quorum_groups((&NodeSet::EMPTY, &[]), &self.extras())
                 .iter()
                 .all(|group| group.is_refinement)
         }

@@ -184,8 +184,8 @@ pub(super) fn quorum_groups<M: Machine>(view: &ClusterView<'_, Raft<M>>) -> Vec<
         else {
             return latest.commit;
         };
-        let all = view.instances.iter().zip(servers);
-        let candidates = all.filter(|(instance, _)| members.contains(NodeId(instance.0)));
+        let all = view.running.iter().zip(servers);
+        let candidates = all.filter(|(node, _)| members.contains(*node));
         candidates.max_by_key(|(_, server)| recency(server)).map_or(0, |(_, best)| best.commit)
     };
     let known =
