@@ -29,8 +29,7 @@ const PAIRS: [Pair; 4] = [
 pub(super) fn notes(words: &[Word], texts: &[&str]) -> Vec<String> {
     let mut notes = Vec::new();
     for Pair { kind, size: (key, example), setting, things } in PAIRS {
-        let is_kind =
-            |word: &Word| matches!(word, Word::Fault { keys, .. } if keys["kind"] == kind.name());
+        let is_kind = |word: &Word| matches!(word, Word::Fault { keys, .. } if keys.get("kind").is_some_and(|it| it == kind.name()));
         let fault = words.iter().position(|word| is_kind(word) && word.lacks(key));
         let is_setting =
             |word: &Word| matches!(word, Word::Setting { path, .. } if path == setting);
