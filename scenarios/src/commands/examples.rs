@@ -104,6 +104,7 @@ const EXAMPLES: &[(&str, &[(&str, &str)])] = &[
         "maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --rate 10",
         "the flags are Maelstrom's",
     )]),
+    ("job", &[("job --most-calls 8 -- python3 agents.py", "it may send eight requests")]),
     ("init", &[("init demo", "then run `test cluster.toml` in that folder")]),
     ("go", &[("go build -o node .", "in place of `go build`")]),
 ];

@@ -49,7 +49,9 @@ fn help_begins_with_examples_that_run() {
     let listed = overview.split("Commands:\n").nth(1).expect("commands").lines();
     let listed = listed.take_while(|line| !line.is_empty()).filter(|line| !line.starts_with("   "));
     let commands = listed.filter_map(|line| line.split_whitespace().next());
-    let commands: Vec<&str> = commands.filter(|it| *it != "help").collect();
+    let mut commands: Vec<&str> = commands.filter(|it| *it != "help").collect();
+    // The examples of other commands read the file and the folder that these write.
+    commands.sort_by_key(|it| !["sweep", "merge"].contains(it));
     assert!(commands.len() >= 20, "{overview}");
     let helps = sample(1, commands).into_iter().map(|it| desk.synod(&[it, "--help"]).exits(0).out);
     let helps: Vec<String> = helps.collect();
@@ -66,6 +68,10 @@ fn help_begins_with_examples_that_run() {
             let few: &[&str] = match words[0] {
                 // These need a program of the user's, so only their flags are checked.
                 "maelstrom" => &["--help"],
+                "job" => {
+                    words.truncate(words.iter().position(|it| *it == "--").expect("a program"));
+                    &["--help"]
+                }
                 "go" => continue,
                 "fuzz" => &["--events", "1000"],
                 "shrink" => &["--tries", "3"],
