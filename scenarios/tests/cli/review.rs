@@ -243,7 +243,7 @@ fn the_saved_test_notices_asynchronous_replication() {
 
     // A layout never overrides the file's number of copies.
     desk.put("k.properties", "min.insync.replicas=2\ndefault.replication.factor=2");
-    desk.says("test k.toml", 3, "it has 3 copies, but the settings have 2");
+    desk.says("test k.toml", 11, "1 of 2 eligible nodes remains");
     desk.says(&line.replace("k.toml", "other.toml").replace("a:3", "a:1"), 2, "has 1 copies");
     desk.says(
         "review k.properties failures=node rto<60s seeds=1 --no-figures",
