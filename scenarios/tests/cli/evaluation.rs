@@ -52,6 +52,16 @@ fn every_log_carries_most_of_its_peak_and_drains_its_backlog() {
 }
 
 #[test]
+fn a_replica_of_mysticeti_catches_up_under_load() {
+    let desk = Desk::new("mysticeti-catches-up");
+    let line = "mysticeti submit=one nodes=4 latency=20ms uplink=100Mbit payload=4kB batch=100 tcp=false rate=1100/s \
+                warm_up=20s workload.until=22s";
+    let [usual] = metrics(&desk, line, ["decide_mean_ms"]);
+    let [after] = metrics(&desk, &format!("{line} crash=n0 at=1s for=3s"), ["decide_mean_ms"]);
+    assert!(after < 1.1 * usual, "{after} ms, and {usual} ms without the crash");
+}
+
+#[test]
 fn clients_do_not_collapse_a_shared_mempool() {
     let desk = Desk::new("no-collapse");
     let line = "jolteon mempool=shared batch=500 nodes=4 regions=frankfurt,london,washington,toronto uplink=100Mbit payload=4kB";

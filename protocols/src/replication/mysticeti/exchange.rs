@@ -89,7 +89,12 @@ impl Replica {
         after: Round,
         ctx: &mut Context<'_>,
     ) {
-        if is_congested(from, ctx) {
+        // Whole rounds are asked for again only after a longer time. Under load, some block nearly always waits briefly,
+        // and a replica whose requests were dropped for that would never catch up.
+        let is_far = blocks.iter().any(|it| it.round > after + 1);
+        let config = ctx.config();
+        let repeats_after = if is_far { config.view_change_timeout } else { config.fetch_after };
+        if ctx.is_congested(from, repeats_after) {
             return;
         }
         if blocks.is_empty()
@@ -105,7 +110,14 @@ impl Replica {
         let mut sent: Vec<_> = all.take(MOST_SENT).map(|it| Arc::clone(&it.block)).collect();
         let requests = sent.iter().map(|it| it.batch.as_slice().len());
         // Rounds are slow while they wait for the replica that is behind.
-        sent.truncate(catch_up::blocks(requests, (2 * self.cluster.n as usize).div_ceil(3), ctx));
+        let mut count = catch_up::blocks(requests, (2 * self.cluster.n as usize).div_ceil(3), ctx);
+
+        // A part ends with a whole round. The next one begins after a round, and would be of no use without the rest.
+        let round_at = |place: usize| sent.get(place).map(|it| it.reference.round);
+        while count > 0 && round_at(count) == round_at(count - 1) {
+            count += 1;
+        }
+        sent.truncate(count);
         if !sent.is_empty() && from != self.me {
             ctx.send(from, Message::Blocks(sent.into()));
         }
