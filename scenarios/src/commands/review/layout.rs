@@ -3,6 +3,9 @@
 use crate::base::names;
 use crate::systems::deployment::{Deployment, MOST_IN_REVIEW};
 
+/// The names of the regions in the layouts that a review makes up.
+pub(super) const REGIONS: [&str; 6] = ["east", "west", "north", "south", "central", "overseas"];
+
 #[derive(Clone, Debug)]
 pub(super) struct Layout {
     pub(super) name: String,
@@ -39,10 +42,10 @@ impl Layout {
         }
     }
 
-    /// So many nodes, as evenly as possible over one to three regions.
+    /// So many nodes, as evenly as possible over the first of [`REGIONS`].
     pub(super) fn spread(nodes: u32, regions: u32) -> Self {
         let parts = (0..regions)
-            .zip(["east", "west", "north"])
+            .zip(REGIONS)
             .map(|(at, name)| format!("{name}:{}", (nodes - at).div_ceil(regions)));
         Self::read(&Vec::from_iter(parts).join(",")).expect("each region has a node")
     }

@@ -6,7 +6,7 @@ use sim_core::settings::Origin;
 
 use super::ReviewArgs;
 use super::cases::{self, Case, NO_FAILURE};
-use super::layout::Layout;
+use super::layout::{Layout, REGIONS};
 use super::request::{EXAMPLE, Request, phrase};
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
@@ -15,7 +15,7 @@ use crate::base::terminal::Terminal;
 use crate::commands::{honoured, open_one};
 use crate::load::defaults::schemas;
 use crate::load::open::{Shard, outlasting};
-use crate::load::point::Point;
+use crate::load::point::{self, Point};
 use crate::load::regions::LAYOUT;
 use crate::load::scenario::{self, Scenario};
 use crate::load::written::{CommandDefault, Written};
@@ -250,18 +250,26 @@ impl<'a> System<'a> {
         if let Some(nodes @ 1..=MOST_IN_REVIEW) = self.machines().or(self.copies()) {
             return (1..=nodes.min(3)).map(|regions| Layout::spread(nodes, regions)).collect();
         }
-        let two = ("2 regions", "east:2,west:2");
-        // These survive the loss of fewer than a third of their nodes.
-        let all = if self.alone.simulation.contract().safety.byzantine > 0 {
-            [("3 zones", "east:4"), two, ("4 regions", "east:1,west:1,north:1,south:1")]
-        } else {
-            [("3 zones", "east:3"), two, ("2 regions + witness", "east:2,west:2,third:witness")]
-        };
-        all.map(|(name, text)| Layout {
-            name: name.to_owned(),
-            ..Layout::read(text).expect("a valid layout")
-        })
-        .into()
+
+        let named = |name: &str, layout| Layout { name: name.to_owned(), ..layout };
+        if self.alone.simulation.contract().safety.byzantine == 0 {
+            let witness = Layout::read("east:2,west:2,third:witness").expect("a valid layout");
+            return vec![
+                named("3 zones", Layout::spread(3, 1)),
+                named("2 regions", Layout::spread(4, 2)),
+                named("2 regions + witness", witness),
+            ];
+        }
+
+        // These tolerate one faulty node of four, or of more, so each node needs a region of its own.
+        let [document, one] = [self.alone.resolved(), 1.into()].map(|it| point::settings(&it));
+        let nodes = point::fewest_nodes(&document, &one).ok().flatten().unwrap_or(0).max(4);
+        let regions = nodes.min(REGIONS.len() as u32);
+        vec![
+            named("3 zones", Layout::spread(nodes, 1)),
+            named("2 regions", Layout::spread(nodes, 2)),
+            named(&format!("{regions} regions"), Layout::spread(nodes, regions)),
+        ]
     }
 
     /// Lets a cut outlast the limits and the system's timeouts, unless the user has given its length. A cut that ends
