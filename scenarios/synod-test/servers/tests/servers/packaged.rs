@@ -125,7 +125,14 @@ fn command(elements: &[u8]) -> Vec<u8> {
 fn mongodb_stores_a_document() {
     let server =
         Program::new("mongod").args(["--dbpath", "data", "--bind_ip_all"]).directory("data");
-    serves(Test::new().program("db", server.user("mongodb")), || {
+    let test = Test::new().program("db", server.user("mongodb"));
+
+    // It seeds itself with the processor's entropy. Where that cannot be hidden, Synod must say so instead of passing.
+    if !std::fs::read_to_string("/proc/cpuinfo").unwrap().contains("cpuid_fault") {
+        fails(test.clients(1, async |_| Ok(())).runs(1), &["nondeterminism", "rdrand"]);
+        return;
+    }
+    serves(test, || {
         let list = document(&[&b"\x030\0"[..], &document(&text("note", "the text"))].concat());
         let insert = [&text("insert", "notes")[..], b"\x04documents\0", &list].concat();
         expect(27017, &command(&insert), "ok")?;
