@@ -97,7 +97,7 @@ fn a_side_that_loses_no_write_is_not_said_to() {
 #[cfg(feature = "mutants")]
 fn tell_planted(desk: &Desk, protocol: &str, bug: &str) {
     let (name, planted) = (format!("protocol:{protocol}"), format!("mutant={bug}"));
-    let found = desk.synod(&["fuzz", &name, &planted, "--events", "2000000", "-o", protocol]).out;
+    let found = desk.synod(&["fuzz", &name, &planted, "--events", "6000000", "-o", protocol]).out;
     let file = found.lines().find_map(|line| line.strip_prefix("trace    synod trace "));
     let told = opening(&desk.synod(&["trace", file.expect(&found)]).exits(0).out);
     assert_is_prose(&told);
