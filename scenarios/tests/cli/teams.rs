@@ -58,7 +58,9 @@ fn use_cases() -> Vec<&'static str> {
     let commands = table.take_while(|it| it.starts_with('|')).filter_map(|it| it.split('`').nth(1));
     let mut names: Vec<&str> = commands.filter(|it| !it.contains([' ', '.'])).collect();
     names.extend(["consensus-voting", "consensus-raft", "consensus-gossip", "consensus-quorum"]);
-    assert_eq!(names.len(), 31);
+    // A pipeline takes at most eight agents, and has tests of its own.
+    names.retain(|it| *it != "pipeline");
+    assert_eq!(names.len(), 30);
     names
 }
 
