@@ -494,9 +494,12 @@ impl OrderingProtocol for Minimmit {
 
     fn check_restart(&self, restarted: &Self, check: &mut RestartCheck<'_, Ordered<Self>>) {
         // A leader may propose and vote as soon as it has booted.
-        if restarted.state.voted.view <= self.state.voted.view {
-            check.same("last vote", &self.state.voted, &restarted.state.voted);
-        }
+        let (before, after) = (self.state.voted, restarted.state.voted);
+        let has_voted_since = after.view > before.view;
+        check.keeps(
+            format_args!("vote in view {}", before.view),
+            has_voted_since || after == before,
+        );
         check.same("last nullify", &self.state.nullified, &restarted.state.nullified);
     }
 }
