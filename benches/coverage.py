@@ -141,7 +141,9 @@ def main() -> int:
         have_passed = list(pool.map(lambda protocol: search(program, protocol, limit, env), protocols))
 
     named = explanations(options.explained) if options.explained else []
-    report = json.loads(cargo("llvm-cov", "report", "--release", "--json", "--skip-functions", env=env))
+    # By default it leaves out all files below a folder named `examples`, `tests` or `benches`.
+    flags = ["--release", "--json", "--skip-functions", "--no-default-ignore-filename-regex"]
+    report = json.loads(cargo("llvm-cov", "report", *flags, env=env))
     folders: dict[str, tuple[int, int]] = {}
     left = []
     for file in report["data"][0]["files"]:
