@@ -222,6 +222,7 @@ fn unserved(why: Unserved) -> String {
             let some = some.map(|share| format!(" for {share}")).unwrap_or_default();
             let runs = if lost.runs < runs { in_runs(lost.runs, runs) } else { String::new() };
             let remains = match lost.nodes {
+                [_, 0] => "no node may take over".to_owned(),
                 [_, 1] => "the one node that it depends on is lost".to_owned(),
                 [left, size] => {
                     format!("{left} of {size} {nodes} remain{}", if left == 1 { "s" } else { "" })

@@ -321,6 +321,16 @@ fn a_replica_that_is_far_behind_is_not_promoted() {
     );
 }
 
+/// The primary loses the tail that it has announced, so after its restart it is too far behind as well.
+#[test]
+fn a_stall_says_that_every_replica_is_barred() {
+    let line = "run primary-backup acks=1 lag=400ms promote=longest max_promotion_lag=0 fsync=200ms \
+                crash=leader for=1s --seed 1";
+    let desk = Desk::new("failover-all-barred");
+    desk.says(line, 11, "never recovers: no node may take over");
+    desk.says(line, 11, "there are no replicas that may be promoted. Outside the fault model");
+}
+
 #[test]
 fn a_crash_loses_the_replication_lag() {
     Runs::of("patroni lag=2s crash=leader at=9050ms", 0).is(LOST, 20.0);

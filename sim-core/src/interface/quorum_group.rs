@@ -20,6 +20,8 @@ pub struct QuorumGroup {
     weights: Vec<u64>,
     /// What `spare` would be, if that is too large for it.
     large_spare: Option<u64>,
+    /// Whether it needs a node and has none.
+    is_exhausted: bool,
 }
 
 impl QuorumGroup {
@@ -32,7 +34,14 @@ impl QuorumGroup {
             is_refinement: false,
             weights: Vec::new(),
             large_spare: None,
+            is_exhausted: false,
         }
+    }
+
+    /// Returns a group of candidates, of which one is needed. Use it where the protocol may rightly rule out all nodes:
+    /// no answers are then owed, even if every node runs. Other groups lose their quorum only through faults.
+    pub fn any_of(name: impl Into<String>, candidates: NodeSet) -> Self {
+        Self { is_exhausted: candidates.is_empty(), ..Self::new(name, candidates, 1) }
     }
 
     /// Returns the same group of a protocol that tolerates the number in its contract in any case, and more faulty
@@ -73,7 +82,7 @@ impl QuorumGroup {
     /// Returns what the group lacks if only these nodes are in use; `None` if it has its quorum.
     pub(crate) fn shortfall(self, in_use: &NodeSet) -> Option<Shortfall> {
         let out = self.weight(self.nodes.iter().filter(|node| !in_use.contains(*node)));
-        (out > self.exact_spare()).then_some(Shortfall { group: self, out })
+        (self.is_exhausted || out > self.exact_spare()).then_some(Shortfall { group: self, out })
     }
 }
 
@@ -89,7 +98,7 @@ impl Shortfall {
         let size = self.group.weight(self.group.nodes.iter());
         let scale = if u32::try_from(size).is_ok() { size } else { 1_000 };
         [size - self.out, size]
-            .map(|it| (u128::from(it) * u128::from(scale) / u128::from(size)) as u32)
+            .map(|it| (u128::from(it) * u128::from(scale) / u128::from(size.max(1))) as u32)
     }
 }
 
@@ -97,6 +106,10 @@ impl fmt::Display for Shortfall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (Self { group: QuorumGroup { name, .. }, out }, spare) =
             (self, self.group.exact_spare());
+        if self.group.is_exhausted {
+            return write!(f, "there are no {name}");
+        }
+
         let are = if *out == 1 { "is" } else { "are" };
         write!(
             f,

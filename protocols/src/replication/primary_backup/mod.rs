@@ -199,7 +199,7 @@ impl Protocol for PrimaryBackup {
         }
         if let Some(eligible) = now.nodes.iter().find_map(|it| it.eligible(now.config, now.cluster))
         {
-            groups.push(QuorumGroup::new("replicas that may be promoted", eligible, 1));
+            groups.push(QuorumGroup::any_of("replicas that may be promoted", eligible));
         }
         groups
     }

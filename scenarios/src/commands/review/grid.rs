@@ -117,6 +117,8 @@ pub(super) fn shortfall(lost: LostQuorum, case: &Case, point: &Point) -> String 
 
     if !voters.is_empty() && spared < quorum {
         format!("{spared} of {} voters remain, and {quorum} are needed", voters.len())
+    } else if size == 0 {
+        "no node may take over".to_owned()
     } else if (1..needed).contains(&left) {
         format!("{left} of {size} copies remain, and these settings need {} for a write", needed)
     } else {
