@@ -115,16 +115,22 @@ impl Service {
             self.is_silent = true;
             let oldest = waiting().min_by_key(|it| (it.request.asked, it.request.op));
             answers.broken = oldest.map(|Claim { request, .. }| {
-                let (since, count) = (self.last_answer.max(calm), waiting().count());
-// Others were served, so the silence may only be the end of their load.
-if self.last_answer > calm && self.newest.since(request.asked) > request.repeats {
-return format!("{count} requests were not answered by {now} s, the first of them {} of {} s; others \
-                         were answered until {since} s", request.op, request.asked);
-}
+                let (since, op, asked) = (self.last_answer.max(calm), request.op, request.asked);
+                let (who, were, first) = match waiting().count() {
+                    1 => ("1 request".to_owned(), "was", ""),
+                    count => (format!("{count} requests"), "were", "the first of them "),
+                };
+
+                // Others were served, so the silence may only be the end of their load.
+                if self.last_answer > calm && self.newest.since(asked) > request.repeats {
+                    return format!(
+                        "{who} {were} not answered by {now} s, {first}{op} of {asked} s; \
+                         others were answered until {since} s"
+                    );
+                }
                 format!(
-                    "nobody was answered from {since} s to {now} s; {count} requests waited, the \
-                     first of them {} since {} s",
-                    request.op, request.asked
+                    "nobody was answered from {since} s to {now} s; \
+                     {who} waited, {first}{op} since {asked} s"
                 )
             });
             return answers;
