@@ -145,9 +145,10 @@ fn promise(point: &Point, violation: &ViolationEvent) -> String {
     let is_machine = point.simulation.programs().is_some();
     let name = if is_machine { "The programs".to_owned() } else { identity(point) };
     let property = violation.property;
+    let condition = if violation.assumptions_held { "" } else { " within the fault model" };
     match glossary::requirement(property, point.entry) {
-        Some(requirement) => format!("{name} must keep {property}: {requirement}."),
-        None => format!("{name} must keep {property}."),
+        Some(requirement) => format!("{name} must keep {property}{condition}: {requirement}."),
+        None => format!("{name} must keep {property}{condition}."),
     }
 }
 

@@ -35,7 +35,7 @@ fn two_liars_are_told_in_sentences_and_the_fields_wait_for_verbose() {
     let told = opening(&story);
     assert_is_prose(&told);
     for part in [
-        "pbft must keep durability: an acknowledged operation stays at its position",
+        "pbft must keep durability within the fault model: an acknowledged operation stays",
         "n1 and n3 turning Byzantine (equivocate)",
         "n1 and n3 sent a false Reply (view 0, op c3.0, position 2, response written) to client 3",
     ] {

@@ -329,6 +329,7 @@ fn a_stall_says_that_every_replica_is_barred() {
     let desk = Desk::new("failover-all-barred");
     desk.says(line, 11, "never recovers: no node may take over");
     desk.says(line, 11, "there are no replicas that may be promoted. Outside the fault model");
+    desk.says(&line.replace("run ", "trace "), 0, "must keep termination within the fault model");
 }
 
 #[test]
