@@ -125,10 +125,8 @@ fn audits_find_a_mistake_before_it_does_harm_and_only_where_they_are_named() {
             .filter(|it| !it.starts_with("mutant"))
             .collect();
         desk.put("fixed.toml", fixed.join("\n"));
-        // This case shrinks to two nodes of which one stays down, so only safety is guaranteed in it.
-        let held =
-            if bug.ends_with("EP5") { "outside the fault model" } else { "and liveness held" };
-        desk.says("test fixed.toml", 0, held);
+        // EP5 also shows in two nodes of which one stays down. Shrinking must not go that far.
+        desk.says("test fixed.toml", 0, "and liveness held");
     }
 }
 

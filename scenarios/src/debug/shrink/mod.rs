@@ -222,6 +222,7 @@ pub(crate) fn under(task: &Task<'_>, rules: Rules<'_>) -> Result<Shrunk, Box<Out
         failure,
         limit,
         is_planted: true,
+        keeps_quorum: rules.work.is_some() && !trial::ends_without_quorum(task.point, &outcome),
         best,
         before,
         expected,
@@ -255,6 +256,8 @@ struct Shrinker<'a> {
     limit: Option<Limit>,
     /// Whether the failure is the doing of a bug that is planted.
     is_planted: bool,
+    /// Whether enough nodes must stay in use. A test with fewer is undecided once its bug is fixed.
+    keeps_quorum: bool,
     best: Case,
     tries: u64,
     /// The work that is left, if a regression test is made.
@@ -299,6 +302,7 @@ mod tests {
             failure,
             limit,
             is_planted: false,
+            keeps_quorum: false,
             before: best.clone(),
             expected: Vec::new(),
             best,

@@ -199,6 +199,9 @@ impl Shrinker<'_> {
         if !self.fails_alike(&outcome) || (self.rules.is_known)(point, &outcome) {
             return None;
         }
+        if self.keeps_quorum && ends_without_quorum(point, &outcome) {
+            return None;
+        }
         let mut case = Case::new(document.clone(), point, &outcome, limit);
 
         // Otherwise an earlier horizon would look like a smaller run.
@@ -245,4 +248,12 @@ impl Shrinker<'_> {
         let original = own.into_iter().skip(usize::from(own[0] == own[1]));
         original.chain(others.filter(fresh)).take_while(|_| !(self.rules.is_stopped)())
     }
+}
+
+/// Whether nodes that never restart leave fewer in use than the protocol needs in order to answer.
+pub(super) fn ends_without_quorum(point: &Point, outcome: &Outcome) -> bool {
+    let out = outcome.out_of_use;
+    outcome.verdict == Verdict::Unsafe
+        && out.down > 0
+        && out.nodes > point.simulation.contract().liveness.faulty
 }
