@@ -68,7 +68,7 @@ impl<M: Machine> Replica<M> {
                     // A new view may propose more than the window of its primary holds.
                     nodes.insert(NodeId((view % u64::from(step.cluster().n)) as u32));
                     step.require(nodes.len() >= quorum, || {
-                        format!("is prepared for {sequence} in view {view}, but only {nodes:?} have accepted that proposal")
+                        format!("is prepared for {sequence} in view {view}, but too few nodes have accepted that proposal: {nodes:?}")
                     });
                 }
                 Milestone::Committed(Proposal { view, sequence, .. }) => {

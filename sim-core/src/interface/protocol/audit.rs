@@ -174,7 +174,7 @@ impl<'a, P: Protocol> StepCheck<'a, P> {
     ) {
         let nodes = self.nodes_where(holds);
         self.require(nodes.len() >= quorum, || {
-            format!("{did}, but only {nodes:?} {have}; a quorum is {quorum}")
+            format!("{did}, but too few nodes {have}: {nodes:?}; a quorum is {quorum}")
         });
     }
 
