@@ -297,6 +297,19 @@ fn a_setting_beside_a_fault_of_the_same_thing_is_not_taken_for_its_size() {
 }
 
 #[test]
+fn only_a_node_that_lies_is_called_byzantine() {
+    let desk = Desk::new("corrupt-or-byzantine");
+    for (fault, named) in [
+        ("corrupt=n1", " · Byzantine n1"),
+        ("garble=20%", " · corrupt 20%"),
+        ("disk-corrupt=n1", " · disk-corrupt n1"),
+    ] {
+        let said = desk.says(&format!("run pbft {fault}"), 0, "");
+        assert!(flat(&said.out).contains(named), "{fault}: {}", said.out);
+    }
+}
+
+#[test]
 fn writes_that_a_crash_loses_are_explained_by_the_missing_sync() {
     let desk = Desk::new("unsynced-writes");
     let cause = "before they are synced to disk";

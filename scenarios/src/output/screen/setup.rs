@@ -42,8 +42,10 @@ pub(crate) fn fault(spec: &FaultSpec, point: &Point) -> String {
             spec.fault,
             Fault::Crash { .. } | Fault::Partition { .. } | Fault::OneWay { .. }
         );
-    let words =
-        clean(&spec.fault.to_string()).replace("corrupt ", "Byzantine ").replace("zone ", "");
+    let words = clean(&spec.fault.to_string()).replace("zone ", "");
+    // Damaged messages and disks are called corrupt too, but no adversary controls them.
+    let is_attack = matches!(spec.fault, Fault::Corrupt { .. });
+    let words = if is_attack { words.replacen("corrupt", "Byzantine", 1) } else { words };
     let is_misleading = words.ends_with("(program)") && point.get(key::MISLEADING).is_some();
     let words = if is_misleading { words.replace("(program)", "(wrong)") } else { words };
     let words = clipped(&point.names().shown(words.strip_suffix(" | rest").unwrap_or(&words)), 56);
