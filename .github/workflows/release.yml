@@ -1,4 +1,4 @@
-# Publishes the program when a version is tagged: git tag v0.1.9 && git push --tags
+# Publishes the program when a version is tagged: git tag v0.2.0 && git push --tags
 name: release
 on:
   push:

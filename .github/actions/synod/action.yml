@@ -2,7 +2,7 @@ name: Synod
 description: Installs the program synod from a release, and runs scenarios as tests
 inputs:
   version:
-    description: Tag of the release, such as v0.1.9
+    description: Tag of the release, such as v0.2.0
     default: latest
   repository:
     description: Repository with the releases
