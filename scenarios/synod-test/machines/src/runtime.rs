@@ -51,14 +51,30 @@ pub(crate) enum Victim {
     Other,
 }
 
-/// `tick` is the resolution of timers, for a runtime that cannot tell its next deadline.
-pub(crate) fn boot(machine: &Machine, seed: u64, tick: Duration) -> Box<dyn Runtime> {
+/// That of the client which only sets the length of a run. It has no tasks.
+pub(crate) struct Idle;
+
+impl Runtime for Idle {
+    fn step(&mut self, _: Duration, input: Input<'_>) -> Option<Duration> {
+        if let Input::Event(event) = input {
+            event();
+        }
+        None
+    }
+}
+
+/// Starts the runtime of a closure. `_tick` is the resolution of timers, for one that cannot tell its next deadline.
+pub(crate) fn boot(
+    machine: &Machine,
+    seed: u64,
+    _tick: Duration,
+) -> Result<Box<dyn Runtime>, String> {
     match crate::THREADED.filter(|_| machine.system().intercepts()) {
-        Some(boot) => boot(machine, seed),
+        Some(boot) => Ok(boot(machine, seed)),
         #[cfg(feature = "closures")]
-        None => Box::new(crate::paused::Paused::new(seed, tick)),
+        None => Ok(Box::new(crate::paused::Paused::new(seed, _tick))),
         #[cfg(not(feature = "closures"))]
-        None => unreachable!("only closures need a tick of {tick:?}"),
+        None => Err("is a closure, which only a test with `synod-test` can run".to_owned()),
     }
 }
 

@@ -6,7 +6,7 @@ use sim_core::protocol::Context;
 use sim_core::rng::Random as _;
 use sim_core::time::Duration;
 
-use super::{Hosted, RUNTIMES, Timer, real, with_causes};
+use super::{Hosted, RUNTIMES, Timer, makes_operations, real, with_causes};
 use crate::Program;
 use crate::cluster::driver::Driver;
 use crate::duties::Duty;
@@ -14,7 +14,7 @@ use crate::job::JOB;
 use crate::job::server::Server;
 use crate::machine::Machine;
 use crate::problem::Note;
-use crate::runtime::{self, Input};
+use crate::runtime::{self, Idle, Input, Runtime};
 use crate::supervisor::Cause;
 use crate::system::{Node, System};
 
@@ -62,19 +62,17 @@ impl Hosted {
             ctx.set_timer(Timer::Steady, system.timescale());
         }
 
-        let runtime = match program {
-            Some(program) => match runtime::execute(&machine, program) {
-                Ok(runtime) => runtime,
-                Err(reason) => return self.supervise(Cause::Unsupported, &reason, ctx),
-            },
-            None if matches!(system.nodes.get(id.index()), Some(Node::Service)) => {
-                Box::new(Server::new(&machine))
-            }
-            None => runtime::boot(
-                &machine,
-                machine.life(),
-                real(ctx.config().tick.max(Duration::from_millis(1))),
-            ),
+        let tick = real(ctx.config().tick.max(Duration::from_millis(1)));
+        let started: Result<Box<dyn Runtime>, String> =
+            match (program, system.nodes.get(id.index())) {
+                (Some(program), _) => runtime::execute(&machine, program),
+                (None, Some(Node::Service)) => Ok(Box::new(Server::new(&machine))),
+                (None, None) if !makes_operations(id) => Ok(Box::new(Idle)),
+                (None, _) => runtime::boot(&machine, machine.life(), tick),
+            };
+        let runtime = match started {
+            Ok(runtime) => runtime,
+            Err(reason) => return self.supervise(Cause::Unsupported, &reason, ctx),
         };
         let earlier = RUNTIMES.with_borrow_mut(|all| all.insert(id, runtime));
         assert!(earlier.is_none(), "a machine has one process at a time");
