@@ -12,11 +12,13 @@ mod power;
 mod errors;
 mod mirrors;
 mod write_back;
+mod settling;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 
 use sim_core::digest::Digest;
@@ -28,13 +30,14 @@ use self::errors::Errors;
 use self::image::Image;
 pub(crate) use self::image::{Change, DIRECTORY, Inode, is_within};
 pub(crate) use self::rules::{Guarantee, Rules};
+use self::settling::Growth;
+pub(crate) use self::settling::MOST_KEPT;
 pub(crate) use self::write_back::WRITE_BACK_INTERVAL;
 use crate::config::Config;
 use crate::logs::{LOSES, MOST_QUOTED_BYTES};
 use crate::machine::{draw, wait};
 
-/// Files are kept in memory, but for their holes.
-const MOST_STORED: u64 = 1 << 28;
+/// The length of a file, with its holes.
 pub(crate) const CAPACITY: u64 = 1 << 40;
 
 pub(crate) const ALL_BYTES: Range<u64> = 0..u64::MAX;
@@ -43,14 +46,11 @@ pub(crate) const ALL_BYTES: Range<u64> = 0..u64::MAX;
 const FIRST_WRITES: u64 = 4;
 
 pub(crate) fn size(bytes: u64) -> io::Result<u64> {
-    if bytes > CAPACITY { Err(too_large()) } else { Ok(bytes) }
-}
-
-fn too_large() -> io::Error {
-    io::Error::new(
-        ErrorKind::FileTooLarge,
-        "a simulated file has at most 256 MiB of data, and a length of 1 TiB",
-    )
+    if bytes > CAPACITY {
+        let reason = "a simulated file has a length of at most 1 TiB";
+        return Err(io::Error::new(ErrorKind::FileTooLarge, reason));
+    }
+    Ok(bytes)
 }
 
 /// The files below this are in memory. They need no room on the disk, and a power failure takes them all.
@@ -122,16 +122,26 @@ pub(crate) struct Disk {
     pub(crate) boots: u64,
     /// Whether it is a copy that still lacks the files of its own host, such as `/etc/hostname`.
     pub(crate) is_of_other_host: bool,
-    at_boot: Image,
-    log: Vec<Change>,
+    /// What is durable before the changes of the log.
+    settled: Image,
+    /// The changes since the boot that have not settled, each with its place among all.
+    log: Vec<(usize, Change)>,
+    next_place: usize,
+    growth: Growth,
+    /// Whether a process has changed it since its boot. To adopt a file changes nothing that a process could see.
+    is_changed: bool,
+    /// The files that have been open. Each descriptor has a share of the token.
+    open: BTreeMap<Inode, Weak<()>>,
     /// For each dirty file, the place of its first unsynced change.
     dirty: BTreeMap<Inode, usize>,
     dirty_directories: BTreeSet<PathBuf>,
-    /// The length of the log at each of the last rounds of write-back.
+    /// The next place in the log at each of the last rounds of write-back.
     ages: VecDeque<usize>,
 
     /// What the kernel has not got yet.
     pub(crate) receipts: Vec<Receipt>,
+    /// The mark and the place of each change whose receipt is not durable yet.
+    unconfirmed: VecDeque<(u64, usize)>,
     written: u64,
     durable: u64,
     waiting: Vec<Waker>,
@@ -159,12 +169,17 @@ impl Disk {
             mirrors: BTreeMap::new(),
             boots: 0,
             is_of_other_host: false,
-            at_boot: Image::default(),
+            settled: Image::default(),
             log: Vec::new(),
+            next_place: 0,
+            growth: Growth::default(),
+            is_changed: false,
+            open: BTreeMap::new(),
             dirty: BTreeMap::new(),
             dirty_directories: BTreeSet::new(),
             ages: VecDeque::new(),
             receipts: Vec::new(),
+            unconfirmed: VecDeque::new(),
             written: 0,
             durable: 0,
             waiting: Vec::new(),
@@ -196,7 +211,7 @@ impl Disk {
 
         let (mut changes, mut losses) = (Vec::new(), Vec::new());
         let mut in_memory = BTreeSet::new();
-        for (place, change) in earlier.log.iter().enumerate() {
+        for &(place, ref change) in &earlier.log {
             if change.paths().iter().any(|path| is_in_memory(path)) {
                 in_memory.extend(if let Change::Create(_, inode) = change {
                     Some(*inode)
@@ -217,11 +232,13 @@ impl Disk {
         }
 
         let boot = if self.config.is_of_old_case() { stored_boots } else { earlier.boots };
-        self.at_boot = earlier.at_boot;
+        self.settled = earlier.settled;
         let changes = syncs::resolve(&changes, &self.rules);
-        losses.extend(self.at_boot.survive(&changes, &self.rules, [seed, boot]));
+        losses.extend(self.settled.survive(&changes, &self.rules, [seed, boot]));
 
-        self.image = self.at_boot.clone();
+        let linked = BTreeSet::from_iter(self.settled.names.values().copied());
+        self.settled.files.retain(|inode, _| linked.contains(inode));
+        self.image = self.settled.clone();
         (self.attributes, self.boots) = (earlier.attributes, earlier.boots + 1);
         self.link_targets = earlier.link_targets;
         (self.written, self.durable) = (written.0, written.0);
@@ -239,20 +256,26 @@ impl Disk {
         Snapshot { image, attributes, link_targets }
     }
 
-    /// Whether no process has changed it since its boot. To adopt a file changes nothing that a process could see.
-    pub(crate) fn is_unchanged(&self) -> bool {
-        self.log.iter().all(|change| matches!(change, Change::Adopt(..)))
+    pub(crate) const fn is_unchanged(&self) -> bool {
+        !self.is_changed
+    }
+
+    /// Keeps the bytes of a file for as long as the token lives, also without a name.
+    pub(crate) fn hold(&mut self, inode: Inode) -> Arc<()> {
+        let token = self.open.get(&inode).and_then(Weak::upgrade).unwrap_or_default();
+        self.open.insert(inode, Arc::downgrade(&token));
+        token
     }
 
     /// Fills a new disk. The pages stay shared until they are written.
     pub(crate) fn restore(&mut self, snapshot: &Snapshot) {
-        assert!(self.log.is_empty(), "only a new disk is restored");
+        assert_eq!(self.next_place, 0, "only a new disk is restored");
         Snapshot {
             image: self.image,
             attributes: self.attributes,
             link_targets: self.link_targets,
         } = snapshot.clone();
-        self.at_boot = self.image.clone();
+        self.settled = self.image.clone();
     }
 
     /// Ends all syncs at once, without a kernel. Returns the threads that wait for them.
@@ -279,13 +302,18 @@ impl Disk {
 
     fn append(&mut self, change: Change) {
         if self.needs_receipt(&change) {
-            self.receipts.push(Receipt::Change(self.boots, self.log.len()));
+            self.receipts.push(Receipt::Change(self.boots, self.next_place));
             self.written += 1;
+            self.unconfirmed.push_back((self.written, self.next_place));
         }
-        self.log.push(change);
+        self.is_changed |= !matches!(change, Change::Adopt(..));
+        self.growth.add(&change);
+        self.log.push((self.next_place, change));
+        self.next_place += 1;
     }
 
     pub(crate) fn change(&mut self, change: Change) {
+        self.settle_if_due();
         if let Change::Rename(from, Some(to)) = &change
             && let (Ok(moved), Ok(_)) = (self.image.find(from), self.image.find(to))
             && moved != DIRECTORY
@@ -303,7 +331,7 @@ impl Disk {
             _ => {}
         }
 
-        let goes_on = matches!((self.log.last(), &change), (Some(Change::Write(one, ..)), Change::Write(other, ..)) if one == other);
+        let goes_on = matches!((self.log.last(), &change), (Some((_, Change::Write(one, ..))), Change::Write(other, ..)) if one == other);
         self.writes_in_series = if goes_on { self.writes_in_series + 1 } else { 1 };
         self.has_event |= self.writes_in_series <= FIRST_WRITES
             || self.writes_in_series.is_power_of_two()
@@ -342,7 +370,7 @@ impl Disk {
                 self.attributes.extend(moved.map(|moved| (identity(to, DIRECTORY), moved)));
             }
             Change::Write(inode, ..) | Change::Resize(inode, _) => {
-                self.dirty.entry(*inode).or_insert(self.log.len());
+                self.dirty.entry(*inode).or_insert(self.next_place);
                 let attributes = self.attributes.entry(*inode).or_default();
                 attributes.modified = now;
                 if let Change::Resize(_, length) = change
@@ -357,15 +385,6 @@ impl Disk {
 
     fn reserved(&self, inode: Inode) -> u64 {
         self.attributes.get(&inode).map_or(0, |attributes| attributes.reserved)
-    }
-
-    /// Checks that a file can take so many more bytes.
-    pub(crate) fn check_size(&self, inode: Inode, more: u64) -> io::Result<()> {
-        if self.image.contents(inode).stored_bytes().saturating_add(more) > MOST_STORED {
-            Err(too_large())
-        } else {
-            Ok(())
-        }
     }
 
     /// The moment before a sync is a disk event, since the code may have answered after its last write.
@@ -434,6 +453,7 @@ impl Disk {
     pub(crate) fn set_durable(&mut self, mark: DiskMark) -> Vec<Waker> {
         self.has_event |= self.durable < self.last_useful_sync && !self.waiting.is_empty();
         self.durable = mark.0;
+        while self.unconfirmed.pop_front_if(|(written, _)| *written <= mark.0).is_some() {}
         std::mem::take(&mut self.waiting)
     }
 

@@ -3,11 +3,12 @@
 use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use sim_core::message::DiskMark;
 
-use crate::disk::{ALL_BYTES, Change, DIRECTORY, Inode, is_in_memory, shown, size};
+use crate::disk::{ALL_BYTES, Change, DIRECTORY, Inode, MOST_KEPT, is_in_memory, shown, size};
 use crate::logs::{READS, WRITES, quoted, tell};
 use crate::machine::Machine;
 use crate::supervisor::Injected;
@@ -19,6 +20,8 @@ pub(crate) struct OpenFile {
     pub(crate) inode: Inode,
     /// The failed syncs of the file that it has reported, or that came before it was opened.
     known_failures: AtomicU64,
+    /// Tells the disk that the file is in use.
+    _token: Arc<()>,
 }
 
 impl Machine {
@@ -26,6 +29,24 @@ impl Machine {
     pub(crate) fn check_room(&self, path: &Path) -> io::Result<()> {
         let has_room = is_in_memory(path) || self.lock().disk.has_room_for_name();
         if has_room { Ok(()) } else { Err(self.no_room("create", path)) }
+    }
+
+    /// Checks that the simulation can keep so many more bytes. Beyond that, it gives up: an error of the disk would be
+    /// blamed on the program.
+    pub(crate) fn check_size(&self, path: &Path, more: u64) -> io::Result<()> {
+        if self.lock().disk.can_keep(more) {
+            return Ok(());
+        }
+        let (path, most) = (shown(path), MOST_KEPT >> 30);
+        let sentence = format!(
+            "fills its disk with {path}: a simulated disk holds {most} GiB of files, and as much of unsynced writes. \
+             A removed file counts until its directory is synced. Let it write less, or use smaller segments"
+        );
+        let seed = self.system().run().seed;
+        let reason = format!("in the run with seed {seed}, {} {sentence}", self.label());
+        self.system().seen().fatal.get_or_insert(reason);
+        self.fail(sentence);
+        Err(ErrorKind::StorageFull.into())
     }
 
     fn no_room(&self, verb: &str, path: &Path) -> io::Error {
@@ -49,7 +70,8 @@ impl Machine {
 impl OpenFile {
     pub(crate) fn new(machine: &Machine, path: PathBuf, inode: Inode) -> Self {
         let known_failures = AtomicU64::new(machine.lock().disk.failures(inode));
-        Self { machine: machine.clone(), path, inode, known_failures }
+        let _token = machine.lock().disk.hold(inode);
+        Self { machine: machine.clone(), path, inode, known_failures, _token }
     }
 
     pub(crate) fn length(&self) -> u64 {
@@ -79,7 +101,7 @@ impl OpenFile {
 
     pub(crate) fn write(&self, start: u64, bytes: &[u8]) -> io::Result<usize> {
         let end = size(start.saturating_add(bytes.len() as u64))?;
-        self.machine.lock().disk.check_size(self.inode, bytes.len() as u64)?;
+        self.machine.check_size(&self.path, bytes.len() as u64)?;
         let count = self.room(start..end) as usize;
         if count == 0 {
             return Err(self.machine.no_room("write to", &self.path));

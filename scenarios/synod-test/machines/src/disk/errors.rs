@@ -38,7 +38,7 @@ pub(crate) struct Errors {
     /// How many syncs of each file have failed. Each open file reports a rise once.
     failures: BTreeMap<Inode, u64>,
     /// The pages that are clean, but differ from the disk.
-    stale: BTreeMap<Inode, BTreeSet<u64>>,
+    pub(super) stale: BTreeMap<Inode, BTreeSet<u64>>,
 }
 
 impl Disk {
@@ -91,7 +91,7 @@ impl Disk {
         *self.errors.failures.entry(inode).or_default() += 1;
 
         let (mut old, mut pages) = (self.logged(inode, since), BTreeSet::new());
-        for change in self.log[since..].iter().filter(|change| change.file() == Some(inode)) {
+        for change in self.changes_of(inode, since..self.next_place) {
             match change {
                 Change::Write(_, start, bytes) => {
                     pages.extend(start / PAGE..(start + bytes.len() as u64).div_ceil(PAGE));
@@ -128,7 +128,7 @@ impl Disk {
         if self.errors.stale.contains_key(&inode) {
             self.collect_stores(inode, super::ALL_BYTES);
             self.errors.stale.remove(&inode);
-            self.image.files.insert(inode, self.logged(inode, self.log.len()));
+            self.image.files.insert(inode, self.logged(inode, self.next_place));
             self.refill_mirror(inode);
         }
     }
@@ -139,10 +139,17 @@ impl Disk {
         }
     }
 
+    fn changes_of(&self, inode: Inode, places: Range<usize>) -> impl Iterator<Item = &Change> {
+        let is_meant = move |(place, change): &&(usize, Change)| {
+            places.contains(place) && change.file() == Some(inode)
+        };
+        self.log.iter().filter(is_meant).map(|(_, change)| change)
+    }
+
     /// A file as it would be on the disk after so many changes and a sync.
     fn logged(&self, inode: Inode, count: usize) -> Contents {
-        let mut file = self.at_boot.contents(inode).clone();
-        for change in self.log[..count].iter().filter(|change| change.file() == Some(inode)) {
+        let mut file = self.settled.contents(inode).clone();
+        for change in self.changes_of(inode, 0..count) {
             change.apply_to(&mut file);
         }
         file

@@ -15,7 +15,7 @@ pub(crate) type Inode = u64;
 /// All directories share one inode, as they share the journal of a file system.
 pub(crate) const DIRECTORY: Inode = 0;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Change {
     Create(PathBuf, Inode),
     /// Without a new name it is a removal.
@@ -138,7 +138,11 @@ impl Image {
 
     fn unlink(&mut self, path: &Path) -> Option<Inode> {
         let inode = self.names.remove(path)?;
-        *self.links.get_mut(&inode)? -= 1;
+        let links = self.links.get_mut(&inode)?;
+        *links -= 1;
+        if *links == 0 {
+            self.links.remove(&inode);
+        }
         Some(inode)
     }
 

@@ -97,7 +97,7 @@ impl Image {
     }
 
     /// Returns the other changes, by inode.
-    fn apply_synced<'a>(
+    pub(super) fn apply_synced<'a>(
         &mut self,
         changes: &'a [Change],
         has_order: bool,

@@ -14,7 +14,8 @@ impl Disk {
     /// Makes one round.
     pub(crate) fn write_back(&mut self) {
         self.collect_all_stores();
-        self.ages.push_back(self.log.len());
+        self.settle_if_due();
+        self.ages.push_back(self.next_place);
         if self.ages.len() <= ROUNDS_UNTIL_EXPIRY {
             return;
         }

@@ -121,7 +121,8 @@ impl Thread {
     pub(super) fn follow_copy(&self, path: &Path, inode: Inode) {
         self.for_each_file(|file| {
             if file.open.path == path && file.real.take().is_some() {
-                (file.entry, file.open.inode) = (Entry::File(inode), inode);
+                file.entry = Entry::File(inode);
+                file.open = OpenFile::new(self.machine(), path.to_owned(), inode);
             }
         });
     }

@@ -220,7 +220,7 @@ impl Thread {
         match self.entry(key)? {
             Entry::File(inode) => Ok(inode),
             Entry::RealFile { length, .. } => {
-                self.machine().lock().disk.check_size(DIRECTORY, length)?;
+                self.machine().check_size(key, length)?;
                 let mut bytes = Vec::new();
                 std::io::Read::read_to_end(&mut self.open_real(key)?, &mut bytes)?;
                 let inode = self.machine().lock().disk.adopt(key, Some(bytes));
