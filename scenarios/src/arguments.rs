@@ -87,6 +87,16 @@ impl MovedArgs {
     }
 }
 
+// For the commands that repeat stored runs.
+#[derive(Args, Debug, Default)]
+pub(crate) struct StoredArgs {
+    #[command(flatten)]
+    pub(crate) moved: MovedArgs,
+    /// Execute the commands in stored runs. Without this they are only shown.
+    #[arg(long)]
+    pub(crate) allow_commands: bool,
+}
+
 // For the commands that check their first screen.
 #[derive(Args, Debug, Default)]
 pub(crate) struct ExtraRunArgs {
@@ -179,7 +189,7 @@ pub(crate) struct SweepArgs {
     #[command(flatten)]
     pub(crate) keep: KeepArgs,
     #[command(flatten)]
-    pub(crate) moved: MovedArgs,
+    pub(crate) stored: StoredArgs,
     #[command(flatten)]
     pub(crate) extra: ExtraRunArgs,
 }
@@ -460,7 +470,7 @@ pub(crate) struct TraceArgs {
     #[command(flatten)]
     pub(crate) view: ViewArgs,
     #[command(flatten)]
-    pub(crate) moved: MovedArgs,
+    pub(crate) stored: StoredArgs,
     /// Draw the run, with lanes for its nodes and its progress, e.g. run.png; also .svg and .pdf. --from and --to
     /// set the window.
     #[cfg(feature = "charts")]
@@ -515,7 +525,7 @@ pub(crate) struct ReplayArgs {
     #[command(flatten)]
     pub(crate) selection: SelectionArgs,
     #[command(flatten)]
-    pub(crate) moved: MovedArgs,
+    pub(crate) stored: StoredArgs,
 }
 
 // What of a run is shown, and how.
@@ -586,7 +596,7 @@ pub(crate) struct ShrinkArgs {
     #[arg(short, long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) moved: MovedArgs,
+    pub(crate) stored: StoredArgs,
 }
 
 #[derive(Args, Debug)]

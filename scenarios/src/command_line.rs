@@ -5,7 +5,6 @@ mod spelling;
 mod suggestion;
 
 use std::cell::Cell;
-use std::env;
 use std::ffi::OsString;
 use std::panic;
 use std::path::Path;
@@ -23,7 +22,7 @@ use crate::base::registry;
 use crate::base::terminal::{Terminal, Volume};
 use crate::commands::question::Question;
 use crate::commands::{self, Command, Invocation};
-use crate::load::catalog;
+use crate::load::{as_written, catalog};
 
 /// What the program says if nothing was asked.
 pub const FIRST_SCREEN: &str = "\
@@ -54,7 +53,7 @@ Begin with:   synod raft crash=leader";
 /// }
 /// ```
 pub fn main_with(protocols: &[&[Entry]]) -> ExitCode {
-    let mut words: Vec<OsString> = env::args_os().collect();
+    let mut words = as_written::command_line();
     let program = words.first().and_then(|typed| Path::new(typed).file_stem());
     let program = program.map_or("synod".into(), |stem| stem.to_string_lossy());
     if let Err(reason) = registry::install(&program, protocols) {

@@ -2,6 +2,8 @@
 
 mod progress;
 #[cfg(feature = "command-line")]
+pub(crate) mod folder;
+#[cfg(feature = "command-line")]
 pub(crate) mod machines;
 pub mod story;
 pub mod summary;
@@ -19,6 +21,7 @@ use sim_core::time::{Duration, Time};
 use sim_core::trace::Step;
 
 use self::progress::Progress;
+use crate::base::edit::Edits;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::{pool, registry};
 use crate::debug::explanation::{self, Explanation, Record};
@@ -189,7 +192,8 @@ pub fn search(task: &Task) -> Result<Found, String> {
     let is_useful = |line: &&str| !line.contains("synod explain");
     let plain = |error: String| Vec::from_iter(error.lines().filter(is_useful)).join("\n");
     let (scenario, kinds) = words::read(task).map_err(plain)?;
-    let (found, _) = run_on(&scenario, kinds, task, &AtomicBool::new(false)).map_err(plain)?;
+    let (found, _) = run_on((&scenario, &Edits::default()), kinds, task, &AtomicBool::new(false))
+        .map_err(plain)?;
     Ok(found)
 }
 
@@ -218,7 +222,7 @@ pub fn run_with_faults(
 
 /// Also returns what the runs of a file of machines have shown.
 fn run_on(
-    scenario: &Scenario,
+    (scenario, edits): (&Scenario, &Edits),
     kinds: Option<Vec<&'static str>>,
     task: &Task,
     interrupted: &AtomicBool,
@@ -226,6 +230,7 @@ fn run_on(
     let words = task.faults.as_ref().map_or_else(|| "all".to_owned(), |words| words.join(" "));
     let request = Request {
         scenario,
+        edits,
         corpus: Corpus::exclusive(&task.folder),
         first: task.first_seed,
         budget: Budget::Cases(task.runs),
@@ -252,6 +257,7 @@ fn run_on(
         evidence: Evidence::default(),
         shrinking: None,
         is_bare: false,
+        is_saved: false,
         progress: Progress::new(task),
         begun: AtomicU64::new(0),
         interrupted,
@@ -311,6 +317,7 @@ struct Client<'a> {
     shrinking: Option<(Stopwatch, u64)>,
     /// Whether the finding came before any fault and operation, as when a program cannot start.
     is_bare: bool,
+    is_saved: bool,
     progress: Progress<'a>,
     /// The runs that have begun.
     begun: AtomicU64,
@@ -356,6 +363,7 @@ impl Observer for Client<'_> {
     fn found(&mut self, finding: &Finding) {
         self.shrinking = Some((Stopwatch::start(), (self.task.work)()));
         self.is_bare = is_bare(&finding.run.case.point, &finding.run.outcome);
+        self.is_saved = finding.kept.as_ref().is_some_and(|kept| kept.file.is_ok());
         if let Some(kept) = &finding.kept
             && let Ok(file) = &kept.file
             && !self.is_bare
@@ -379,7 +387,8 @@ impl Observer for Client<'_> {
 
     fn is_stopped(&self) -> bool {
         if self.shrinking.is_some() {
-            self.progress.report(|| "shrinking; the smallest case so far is saved".to_owned());
+            let saved = if self.is_saved { "is saved" } else { "cannot be saved" };
+            self.progress.report(|| format!("shrinking; the smallest case so far {saved}"));
         }
         self.is_bare
             || self.is_out_of_time()

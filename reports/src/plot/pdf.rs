@@ -117,7 +117,7 @@ impl Page {
         if self.has_text {
             objects.extend(self.font()?);
         }
-        let mut file = b"%PDF-1.4\n".to_vec();
+        let mut file = b"%PDF-1.4\n%Made with Synod\n".to_vec();
         let mut places = String::new();
         for (number, object) in (1..).zip(&objects) {
             _ = writeln!(places, "{:010} 00000 n ", file.len());

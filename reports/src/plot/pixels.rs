@@ -15,6 +15,7 @@ pub(super) fn png(pixels: &Pixmap) -> Vec<u8> {
     let rows = rows(pixels);
     let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
     chunk(&mut file, b"IHDR", &header);
+    chunk(&mut file, b"tEXt", b"Software\0Synod");
     chunk(&mut file, b"IDAT", &miniz_oxide::deflate::compress_to_vec_zlib(&rows, 1));
     chunk(&mut file, b"IEND", &[]);
     file
@@ -83,7 +84,8 @@ mod tests {
         let header = b"\x89PNG\r\n\x1a\n\0\0\0\x0dIHDR\0\0\0\x03\0\0\0\x02\x08\x06\0\0\0";
         assert!(file.starts_with(header), "{file:?}");
         assert!(file.ends_with(b"\0\0\0\0IEND\xae\x42\x60\x82"), "{file:?}");
-        let data = &file[header.len() + 4..file.len() - 12];
+        let start = file.windows(4).position(|kind| kind == b"IDAT").expect("its pixels") - 4;
+        let data = &file[start..file.len() - 12];
         let (length, kind) = (u32::from_be_bytes(data[..4].try_into().expect("four")), &data[4..8]);
         assert_eq!((length as usize, kind), (data.len() - 12, &b"IDAT"[..]));
         let rows = decompress_to_vec_zlib(&data[8..data.len() - 4]).expect("compressed rows");

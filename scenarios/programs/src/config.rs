@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use records::secrets;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::digest::Digest;
@@ -87,6 +88,33 @@ impl Level {
     }
 }
 
+/// A variable of a program.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged, expecting = "\"NAME=value\", or { name = \"NAME\", from_env = \"NAME\" }")]
+pub(crate) enum Variable {
+    Written(String),
+    /// Its value is never stored, and is masked in all output.
+    Outside {
+        name: String,
+        from_env: String,
+    },
+}
+
+impl Variable {
+    /// Its name and its value.
+    pub(crate) fn resolved(&self) -> Result<(&str, String), String> {
+        match self {
+            Self::Written(text) => {
+                let (name, value) = text.split_once('=').unwrap_or((text, ""));
+                Ok((name, value.to_owned()))
+            }
+            Self::Outside { name, from_env } => {
+                Ok((name, secrets::value(from_env).ok_or_else(|| secrets::unset(&[from_env]))?))
+            }
+        }
+    }
+}
+
 /// Settings of a program.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -109,8 +137,8 @@ pub(crate) struct Config {
     pub(crate) availability: Option<String>,
     /// Folder in which the command runs, relative to the scenario.
     pub(crate) folder: PathBuf,
-    /// Variables of its environment, as `NAME=value`.
-    pub(crate) environment: Vec<String>,
+    /// Variables of its environment, each as `NAME=value` or from a variable of the caller.
+    pub(crate) environment: Vec<Variable>,
     /// Whether it inherits the caller's variables, except those that Synod fixes; default: only `PATH` and `HOME`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -188,7 +216,7 @@ impl Config {
             (self.problem.is_none(), "problem", "write problem = \"kv\", or echo, unique-ids, broadcast, g-set, g-counter, pn-counter, txn-list-append, txn-rw-register, kafka".to_owned()),
             (self.availability.is_some() && self.least_share().is_none(), "availability", "write \"total\", or a share from \"0%\" to \"100%\"".to_owned()),
             (cluster.n > MOST_NODES, "nodes", format!("a program can have at most {MOST_NODES} nodes")),
-            (self.environment.iter().any(|it| !it.contains('=')), "environment", "write each as \"NAME=value\"".to_owned()),
+            (self.environment.iter().any(|it| matches!(it, Variable::Written(text) if !text.contains('='))), "environment", "write each as \"NAME=value\"".to_owned()),
             (!self.marks.iter().all(is_name), "marks", "a name has letters, digits and _".to_owned()),
             (!self.metrics.iter().all(is_name) || self.metrics.iter().any(is_taken), "metrics", "a name has letters, digits and _, and is none of Synod's".to_owned()),
         ];

@@ -5,6 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use problems::problem::kv::Kv;
 use problems::problem::rumour::Rumour;
+use records::secrets::{self, Masking};
 use sim_core::coverage::CoverageMark;
 use sim_core::edition::Edition;
 use sim_core::fault::Fault;
@@ -194,8 +195,11 @@ impl Program {
         let (mut outcome, more) = run();
         let mut run = RUN.take();
         self.amend(&mut outcome, &run);
+        secrets::mask_outcome(&mut outcome);
         if outcome.verdict != Verdict::Pass {
-            logs::keep(self, outcome.seed, std::mem::take(&mut run.logs).into_iter().collect());
+            let logs = std::mem::take(&mut run.logs).into_iter();
+            let masked = logs.map(|(node, log)| (node, secrets::masked(&log)));
+            logs::keep(self, outcome.seed, masked.collect());
         }
         let count = |mark: &CoverageMark| {
             (mark.name, run.marks.get(&mark.name.to_owned()).copied().unwrap_or(0))
@@ -229,11 +233,13 @@ impl Simulation for Program {
     }
 
     fn trace(&self, seed: u64) -> (Outcome, Trace) {
-        self.around(|| self.inner.trace(seed))
+        let (outcome, mut trace) = self.around(|| self.inner.trace(seed));
+        trace.steps.iter_mut().for_each(secrets::mask_step);
+        (outcome, trace)
     }
 
     fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
-        self.around(|| self.inner.stream(seed, sink))
+        self.around(|| self.inner.stream(seed, &mut Masking(sink)))
     }
 
     fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {
@@ -250,7 +256,9 @@ impl Simulation for Program {
     }
 
     fn is_repeatable(&self) -> bool {
-        self.config.time == Clock::Virtual && hangs(&self.config) == 0
+        self.config.time == Clock::Virtual
+            && hangs(&self.config) == 0
+            && crate::permit::may_execute()
     }
 
     fn slowness(&self) -> u64 {

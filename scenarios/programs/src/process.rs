@@ -9,15 +9,17 @@ use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
+use records::secrets;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, kill_process};
 use sim_core::id::NodeId;
 use sim_core::time::Time;
 
-use crate::config::{Clock, Config};
+use crate::config::{Clock, Config, Variable};
 use crate::home::home;
 use crate::line::{Dest, Line, clipped, clocks, written};
+use crate::permit;
 
 /// The most bytes that a program may write for one line, on both its outputs.
 const MOST_BYTES: usize = 16 << 20;
@@ -111,6 +113,9 @@ pub(crate) struct Process {
 impl Process {
     /// Takes a process that waits for a run, or starts one.
     pub(crate) fn start(config: &Config) -> Result<Self, String> {
+        if !permit::may_execute() {
+            return Err("was not started, as its command is from stored results".to_owned());
+        }
         if hangs(config) >= HANGS {
             return Err(format!("was not started, as it has hung {HANGS} times"));
         }
@@ -376,8 +381,15 @@ fn command(config: &Config, is_script: bool) -> Result<Command, String> {
     command
         .envs(std::env::vars_os().filter(|(name, _)| inherits && is_free(&name.to_string_lossy())));
     command.envs([("PYTHONHASHSEED", "0"), ("TZ", "UTC"), ("LANG", "C.UTF-8")]);
-    let own: BTreeMap<&str, &str> =
-        config.environment.iter().filter_map(|it| it.split_once('=')).collect();
+    for (name, value) in std::env::vars_os().filter(|_| inherits) {
+        let name = name.to_string_lossy();
+        if secrets::is_secret(&name, &value.to_string_lossy()) {
+            // From now on it is masked.
+            secrets::value(&name);
+        }
+    }
+    let own: BTreeMap<&str, String> =
+        config.environment.iter().map(Variable::resolved).collect::<Result<_, _>>()?;
     command.envs(&own);
     let folder = home.folder.display().to_string();
     let mut ours = vec![("PYTHONPATH", folder.clone(), ':'), ("NODE_PATH", folder.clone(), ':')];

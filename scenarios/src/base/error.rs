@@ -82,6 +82,12 @@ impl Error {
         Self::Nothing { message: message.into(), next: next.into() }
     }
 
+    /// Its words as a part of another message.
+    pub(crate) fn reason(&self) -> String {
+        let text = self.to_string();
+        text.strip_prefix("error: ").unwrap_or(&text).to_owned()
+    }
+
     /// Wraps what the system said about `path`.
     pub fn io(doing: &'static str, path: impl Into<PathBuf>) -> impl FnOnce(io::Error) -> Self {
         let path = path.into();

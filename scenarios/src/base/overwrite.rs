@@ -1,8 +1,7 @@
-//! The files that no output may replace: a server's configuration, the data of a stored sweep, and whatever the running
-//! command has read.
+//! The one rule for a file that a user names: Synod replaces only its own output of the same kind, or an empty file.
 //!
-//! Readers [note](note_input) each file of the user, and `text_file::write` asks [`check`] before it replaces anything.
-//! A new option that writes a file is therefore covered without code of its own.
+//! Each kind has a mark in its content, so the rule holds for any name, and after a file was copied or committed. Not even
+//! such a file is replaced by a command that has read it. Readers therefore [note](note_input) their files.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,11 +9,10 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use sim_core::digest::Digest;
+
 use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
-
-/// The largest scenario file that is read, in bytes.
-pub(crate) const LARGEST_SCENARIO: u64 = 8 << 20;
 
 /// The canonical paths that the running command has read. It is `None` outside a command, because a program that uses
 /// the library may well read a file and then save it again.
@@ -60,85 +58,111 @@ pub(crate) fn note_input(path: &Path) {
     }
 }
 
-/// Whether a file has the ending of a server's configuration, or of a template of one.
-pub(crate) fn has_server_ending(path: &Path) -> bool {
-    const ENDINGS: [&str; 10] =
-        ["yml", "yaml", "properties", "conf", "env", "j2", "tpl", "tmpl", "template", "erb"];
-    ENDINGS.iter().any(|known| path.extension().is_some_and(|it| it.eq_ignore_ascii_case(known)))
+/// What a command writes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Output {
+    /// What `--save` and `init` write, for people to keep and to edit. It is never replaced.
+    Saved,
+    /// The scenario of a failure.
+    Case,
+    Junit,
+    Page,
+    Picture,
+    /// The steps of a run, in any format.
+    Export,
+    /// The record of a decision.
+    Record,
+    /// The table of a comparison.
+    Comparison,
+    ManualPage,
 }
 
-/// Whether a text is a scenario, which may have any ending.
-pub(crate) fn is_scenario(text: &str) -> bool {
-    text.parse::<toml::Table>()
-        .is_ok_and(|root| root.contains_key("protocol") || root.contains_key("extends"))
+/// A mark is within so many bytes from the start.
+const HEAD: u64 = 4096;
+
+/// A larger file is no case, record or picture.
+const LARGEST_WHOLE: u64 = 64 << 20;
+
+/// How the last line of a [`sealed`] text begins.
+const SEAL: &str = "<!-- Made with Synod ";
+
+/// A text of a kind that people also edit, with a last line by which an edit shows.
+pub(crate) fn sealed(text: &str) -> String {
+    let text = format!("{}\n", text.trim_end());
+    format!("{text}{SEAL}{:016x} -->\n", Digest::of(&text))
 }
 
-/// Whether this file has the ending of a server's configuration, and is neither empty nor a scenario.
-pub(crate) fn is_server_file(path: &Path) -> bool {
-    if !has_server_ending(path) || !path.is_file() {
-        return false;
+impl Output {
+    /// Texts of which such a file has one near its start.
+    const fn marks(self) -> &'static [&'static str] {
+        match self {
+            Self::Saved | Self::Case | Self::Record => &[],
+            Self::Junit => &["<testsuites name=\"synod\""],
+            Self::Page => &["--synod-ink:"],
+            Self::Picture => &["tEXtSoftware\0Synod", "%Made with Synod\n"],
+            Self::Export => &[
+                "\"seed_text\":\"",
+                "\"generator\":\"synod\"",
+                ":generator \"synod\"",
+                r"(?<host>\S+) (?<clock>\{[^}]*\}) (?<event>.*)",
+            ],
+            Self::Comparison => &["point,base,other,metric,stat,pairs,censored_base,"],
+            Self::ManualPage => &["\n.TH "],
+        }
     }
 
-    let mut bytes = Vec::new();
-    match fs::File::open(path).and_then(|file| file.take(LARGEST_SCENARIO).read_to_end(&mut bytes))
-    {
-        Ok(0) => false,
-        Ok(_) => !is_scenario(&super::text_file::text(&bytes)),
-        // A file that only its server may read can still be replaced through its folder.
-        Err(_) => true,
+    /// Whether Synod has written this file, as an output of this kind.
+    fn is_in(self, file: &Path) -> bool {
+        let start = |bytes: u64| {
+            let mut start = Vec::new();
+            _ = fs::File::open(file).and_then(|file| file.take(bytes).read_to_end(&mut start));
+            String::from_utf8_lossy(&start).into_owned()
+        };
+        let head = start(HEAD);
+        let has_mark = self.marks().iter().any(|mark| head.contains(mark));
+        match self {
+            Self::Case => start(LARGEST_WHOLE).parse().is_ok_and(|root| is_case(&root)),
+            Self::Picture | Self::Record if !has_mark => {
+                let whole = start(LARGEST_WHOLE);
+                whole.rsplit_once(SEAL).is_some_and(|(text, _)| sealed(text) == whole)
+            }
+            Self::ManualPage => has_mark && head.contains(crate::base::registry::program()),
+            _ => has_mark,
+        }
     }
 }
 
-/// The tables of a sweep, whose rows depend on the seeds.
-pub(crate) const TABLES: [&str; 11] = [
-    "decisions.csv",
-    "failures.csv",
-    "faults.csv",
-    "hist.csv",
-    "latency-over-time.csv",
-    "plan.csv",
-    "runs.csv",
-    "series.csv",
-    "service.csv",
-    "throughput.csv",
-    "timeline.csv",
-];
-
-/// The other files in which a sweep keeps its runs, beside its scenarios and the folder of its parts.
-const SWEEP_DATA: [&str; 5] =
-    ["manifest.json", "capacity.csv", "points.csv", "quorums.csv", "timing.csv"];
-
-/// Whether this file holds data of a stored sweep. Many commands read these, each in its own way, so they are known by
-/// their place. The sweep itself writes them through `runs::results`, which does not ask here.
-fn is_sweep_data(file: &Path) -> bool {
-    let is_sweep = |folder: &Path| ["runs.csv", "parts"].iter().any(|it| folder.join(it).exists());
-    let (Some(folder), Some(name)) = (file.parent(), file.file_name()) else { return false };
-
-    if folder.ends_with("parts") {
-        return folder.with_file_name("manifest.json").is_file();
-    }
-    let name = name.to_string_lossy();
-    let is_scenario = name.starts_with("scenario") && name.ends_with(".toml");
-    (is_scenario || TABLES.contains(&&*name) || SWEEP_DATA.contains(&&*name))
-        && folder.join("manifest.json").is_file()
-        && is_sweep(folder)
+fn is_case(root: &toml::Table) -> bool {
+    let name = root.get("name").and_then(toml::Value::as_str).unwrap_or_default();
+    let has = |key: &str| root.contains_key(key);
+    has("format") && (name.ends_with("-shrunk") || has("order") || has("scenario"))
 }
 
-/// Refuses a path that no output may replace. A command that works for long calls this once its scenarios are loaded,
-/// so that the refusal does not come after the work.
-pub(crate) fn check(path: &Path) -> Result<(), Error> {
-    let Ok(target) = fs::canonicalize(path) else { return Ok(()) };
+/// Whether a path leads to a device, or to a file that the shell has opened.
+pub(super) fn is_stream(path: &Path) -> bool {
+    ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc"].iter().any(|it| path.starts_with(it))
+        || fs::metadata(path).is_ok_and(|it| !it.is_file())
+}
+
+/// Refuses a path that this output may not replace. A command that works for long calls this before it begins.
+pub(crate) fn check(path: &Path, output: Output) -> Result<(), Error> {
+    let is_empty = fs::metadata(path).is_ok_and(|it| it.len() == 0);
+    if path.symlink_metadata().is_err() || is_empty || is_stream(path) {
+        return Ok(());
+    }
+    let target = fs::canonicalize(path).unwrap_or_default();
     let is_input = inputs().as_ref().is_some_and(|inputs| inputs.contains(&target));
 
-    let reason = if is_server_file(path) || is_server_file(&target) {
-        "is a server's configuration"
-    } else if is_input && target.is_file() {
-        "is an input of this command"
-    } else if is_sweep_data(&target) {
-        "is part of a stored sweep"
-    } else {
-        return Ok(());
+    let shown = quoted(&path.to_string_lossy());
+    let reason = match output {
+        _ if is_input => "is an input of this command",
+        Output::Saved => "exists",
+        _ if output.is_in(path) => return Ok(()),
+        _ => "is no earlier output of this kind",
     };
-    let message = format!("{} {reason}, and is not overwritten", quoted(&path.to_string_lossy()));
-    Err(Error::usage(message, "the same command with another name for its output"))
+    let mut next = "the same command with another name for its output".to_owned();
+    if !is_input {
+        next += &format!(", or move {shown} away");
+    }
+    Err(Error::usage(format!("{shown} {reason}, and is not overwritten"), next))
 }

@@ -136,7 +136,8 @@ impl FromStr for Seeds {
             if bytes.len() as u64 > LARGEST {
                 return Err(format!("{path} is larger than 64 MiB; write a range such as 0..1000"));
             }
-            return Self::of_file(path, &crate::base::text_file::text(&bytes));
+            let text = crate::base::text_file::text(&bytes, path).map_err(|it| it.reason())?;
+            return Self::of_file(path, &text);
         }
         let Some((from, to)) = text.split_once("..") else {
             return Self::listed(text.split(',').map(number).collect::<Result<_, _>>()?);

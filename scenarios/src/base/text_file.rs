@@ -1,28 +1,24 @@
-//! Text files as people save them: in UTF-8 with or without a byte-order mark, in UTF-16, or in
-//! Windows-1252, which spreadsheets and editors of Windows write.
+//! Reads text files as people save them, in UTF-8 or in UTF-16 with its byte-order mark, and writes whole files.
 
 use std::fs::{self, File};
 use std::io::Read as _;
 use std::io::{BufWriter, Write};
 use std::path::Path;
 
+use crate::base::diagnostic::clean;
 use crate::base::error::Error;
-use crate::base::overwrite;
+use crate::base::overwrite::{self, Output};
 
 /// The largest file that is read, in bytes.
 pub const LARGEST: u64 = 256 << 20;
 
-/// What the bytes from 0x80 to 0x9f stand for in Windows-1252; 0 for nothing.
-const WINDOWS: [u16; 32] = [
-    0x20ac, 0, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160, 0x2039,
-    0x0152, 0, 0x017d, 0, 0, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022, 0x2013, 0x2014, 0x02dc,
-    0x2122, 0x0161, 0x203a, 0x0153, 0, 0x017e, 0x0178,
-];
+/// The format of the scenarios, cases, traces and manifests that this release writes.
+pub(crate) const FORMAT: u32 = 10;
 
 /// The text of a file, with line feeds alone at the ends of lines.
 ///
 /// # Errors
-/// When it cannot be read, or is larger than [`LARGEST`].
+/// When it cannot be read, is in another encoding, or is larger than [`LARGEST`].
 pub fn read(path: &Path) -> Result<String, Error> {
     let mut bytes = Vec::new();
     let file = File::open(path).map_err(Error::io("read", path))?;
@@ -34,27 +30,28 @@ pub fn read(path: &Path) -> Result<String, Error> {
         let message = format!("{} is larger than {} MiB", path.display(), LARGEST >> 20);
         return Err(Error::usage(message, "the same command with a part of it"));
     }
-    Ok(text(&bytes))
+    text(&bytes, &path.to_string_lossy())
 }
 
-/// Writes an output, unless it would replace an input or a server's configuration.
-pub(crate) fn write(path: &Path, bytes: impl AsRef<[u8]>) -> Result<(), Error> {
-    write_with(path, |file| file.write_all(bytes.as_ref()).map_err(Error::io("write", path)))
+/// Writes a file that a user has named, if [the rule for outputs](overwrite) allows that.
+pub(crate) fn write(path: &Path, output: Output, bytes: impl AsRef<[u8]>) -> Result<(), Error> {
+    overwrite::check(path, output)?;
+    store(path, bytes)
 }
 
 /// The same with what `fill` writes, which need not fit into memory.
 pub(crate) fn write_with(
     path: &Path,
+    output: Output,
     fill: impl FnOnce(&mut dyn Write) -> Result<(), Error>,
 ) -> Result<(), Error> {
-    overwrite::check(path)?;
+    overwrite::check(path, output)?;
     replace(path, fill)
 }
 
-/// Writes a scenario back that the command has read in order to change it.
-#[cfg(feature = "command-line")]
-pub(crate) fn rewrite(path: &Path, text: &str) -> Result<(), Error> {
-    replace(path, |file| file.write_all(text.as_bytes()).map_err(Error::io("write", path)))
+/// Writes a file whose place is Synod's own, such as one in the folder of a sweep, or one that it was asked to rewrite.
+pub(crate) fn store(path: &Path, bytes: impl AsRef<[u8]>) -> Result<(), Error> {
+    replace(path, |file| file.write_all(bytes.as_ref()).map_err(Error::io("write", path)))
 }
 
 /// Writes a file under another name first, so that a full disk leaves no cut file and keeps an old one.
@@ -69,9 +66,7 @@ fn replace(
     };
     let old = fs::metadata(path).ok();
     // A renamed file would take the place of a device, or of the file that the shell has opened.
-    let is_stream =
-        ["/dev/stdout", "/dev/stderr", "/dev/fd", "/proc"].iter().any(|it| path.starts_with(it));
-    if is_stream || old.as_ref().is_some_and(|it| !it.is_file()) {
+    if overwrite::is_stream(path) {
         return create(path);
     }
     let target = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
@@ -84,31 +79,29 @@ fn replace(
     create(&part).and_then(rename).inspect_err(|_| _ = fs::remove_file(&part))
 }
 
-/// The text that these bytes stand for.
-pub fn text(bytes: &[u8]) -> String {
-    let pairs = |from_bytes: fn([u8; 2]) -> u16| {
-        let units = bytes[2..].chunks_exact(2).map(|pair| from_bytes([pair[0], pair[1]]));
-        char::decode_utf16(units).map(|unit| unit.unwrap_or(char::REPLACEMENT_CHARACTER)).collect()
-    };
-    let text: String = match bytes {
-        [0xff, 0xfe, ..] => pairs(u16::from_le_bytes),
-        [0xfe, 0xff, ..] => pairs(u16::from_be_bytes),
-        _ => match std::str::from_utf8(bytes) {
-            Ok(text) => text.trim_start_matches('\u{feff}').to_owned(),
-            Err(_) => bytes.iter().map(|byte| windows(*byte)).collect(),
-        },
-    };
-    if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n") } else { text }
+/// The text in the bytes of the file that is `shown` so, with its own ends of lines.
+pub(crate) fn decoded(bytes: &[u8], shown: &str) -> Result<String, Error> {
+    // A byte-order mark selects the encoding, and is removed.
+    let (text, encoding, is_wrong) = encoding_rs::UTF_8.decode(bytes);
+    if !is_wrong {
+        return Ok(text.into_owned());
+    }
+    let before = text.split(char::REPLACEMENT_CHARACTER).next().unwrap_or_default();
+    let line = 1 + with_line_feeds(before.to_owned()).matches('\n').count();
+    Err(Error::Invalid(format!(
+        "error: {}:{line}: this line is not {}. Save the file as UTF-8; in a spreadsheet, choose \"CSV UTF-8\"",
+        clean(shown),
+        encoding.name()
+    )))
 }
 
-fn windows(byte: u8) -> char {
-    match byte {
-        0x80..=0x9f => match WINDOWS[usize::from(byte - 0x80)] {
-            0 => char::REPLACEMENT_CHARACTER,
-            code => char::from_u32(u32::from(code)).unwrap_or(char::REPLACEMENT_CHARACTER),
-        },
-        byte => char::from(byte),
-    }
+/// The same with line feeds alone at the ends of lines.
+pub(crate) fn text(bytes: &[u8], shown: &str) -> Result<String, Error> {
+    decoded(bytes, shown).map(with_line_feeds)
+}
+
+fn with_line_feeds(text: String) -> String {
+    if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n") } else { text }
 }
 
 #[cfg(test)]
@@ -121,16 +114,23 @@ mod tests {
         let utf16 = |mark: [u8; 2], to_bytes: fn(u16) -> [u8; 2]| {
             mark.into_iter().chain(plain.encode_utf16().flat_map(to_bytes)).collect::<Vec<u8>>()
         };
-        let windows = b"gr\xf6\xdfe;1\r\nend \x96 \x80\r\n".to_vec();
         for bytes in [
             plain.as_bytes().to_vec(),
             [b"\xef\xbb\xbf", plain.as_bytes()].concat(),
             plain.replace('\n', "\r\n").into_bytes(),
             utf16([0xff, 0xfe], u16::to_le_bytes),
             utf16([0xfe, 0xff], u16::to_be_bytes),
-            windows,
         ] {
-            assert_eq!(text(&bytes), plain);
+            assert_eq!(text(&bytes, "a.csv").unwrap(), plain);
         }
+    }
+
+    #[test]
+    fn other_bytes_are_refused_with_their_line() {
+        let error = text(b"gr\xc3\xb6\xc3\x9fe\r\nK\xf6ln\r\n", "a.csv").unwrap_err().to_string();
+        assert!(
+            error.contains("a.csv:2: this line is not UTF-8. Save the file as UTF-8"),
+            "{error}"
+        );
     }
 }

@@ -124,7 +124,11 @@ pub(crate) fn compare(
     let table = args.out.as_ref().map(|dir| {
         fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
         let file = dir.join("compare.csv");
-        crate::base::text_file::write(&file, print::table(&rows, &released_names))?;
+        crate::base::text_file::write(
+            &file,
+            crate::base::overwrite::Output::Comparison,
+            print::table(&rows, &released_names),
+        )?;
         terminal.wrote("table", &file)
     });
     let (page, pictures): (Option<std::path::PathBuf>, _) = match args.no_figures {

@@ -10,6 +10,7 @@ use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::key;
 use crate::base::numbers::capitalised;
+use crate::base::overwrite::Output;
 use crate::base::terminal::{Terminal, plural, wrapped};
 use crate::debug::explore::{Failure, Found, Task, search};
 use crate::debug::shrink::file_of;
@@ -49,7 +50,7 @@ pub(crate) fn explore(
     let (scenario, point) = super::one(&args.scenario.scenario, &over, None, terminal)?;
     super::machines::refuse("explore", std::slice::from_ref(&point), &scenario.reference)?;
     if let Some(out) = &args.out {
-        crate::base::overwrite::check(out)?;
+        crate::base::overwrite::check(out, Output::Case)?;
     }
     super::note_earlier_rules(std::slice::from_ref(&point), terminal);
     let point = timeless(point);
@@ -80,8 +81,7 @@ pub(crate) fn explore(
             let file = args.out.clone().unwrap_or_else(|| {
                 format!("{}-order.toml", clean(&scenario.name).replace(['/', ' '], "-")).into()
             });
-            crate::base::text_file::write(&file, text)?;
-            Some(file)
+            Some(crate::base::text_file::write(&file, Output::Case, text).map(|()| file))
         }
         None => None,
     };
@@ -95,7 +95,7 @@ pub(crate) fn explore(
         document["identity"] = json!(identity(&point));
         document["left_out"] = json!(left_out);
         terminal.document(&document)?;
-        return Ok(code);
+        return file.transpose().map(|_| code);
     }
     for line in wrapped(&sentence(&found, &identity(&point)), "", terminal.width()) {
         terminal.line(&line)?;
@@ -116,7 +116,8 @@ pub(crate) fn explore(
         for line in wrapped(&format!("  {}", clean(&failure.witness)), "  ", terminal.width()) {
             terminal.line(&line)?;
         }
-        let file = super::quoted(&file.to_string_lossy());
+        // What was found is told by now, whether or not the file has taken it.
+        let file = super::quoted(&file?.to_string_lossy());
         terminal.exact(&format!("\n  scenario  {file}"))?;
         terminal.hint(&format!("synod trace {file}"));
     }

@@ -15,9 +15,11 @@ use crate::base::terminal::{Terminal, plural};
 use crate::debug::export::mermaid;
 use crate::debug::reproduce::TracedRun;
 use crate::debug::shrink::{self, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
+use crate::load::permit::{flag_for, is_withheld};
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::runs::plan::Plan;
+use crate::runs::plan_file::PlanFile;
 use crate::runs::results::{ENGINE, Folder};
 use crate::runs::run_file::{one_point, text_of};
 
@@ -74,6 +76,14 @@ impl Failures {
         terminal: &Terminal,
     ) -> Vec<FailureReport<'a>> {
         let root = store.folder.dir().join("failures");
+        // A command that executes no program could not make them again.
+        if store.plan.points.iter().any(is_withheld) {
+            return self
+                .first
+                .iter()
+                .map(|failure| FailureReport { failure, kept: None })
+                .collect();
+        }
         let cleared = match fs::remove_dir_all(&root) {
             Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
                 let error = Error::io("remove", &root)(error);
@@ -210,10 +220,24 @@ impl FailureStore<'_> {
             let sweep = quoted(&self.folder.dir().to_string_lossy());
             let more = MOST_TRIES * if self.shrinks == Shrinks::Fully { 4 } else { 1 };
             terminal.warn(&format!("stopped shrinking after {} tries", shrunk.tries));
-            terminal.next(&format!("synod shrink {sweep} --run {run} --tries {more}"));
+            terminal.next(&format!(
+                "synod shrink {sweep} --run {run} --tries {more}{}",
+                flag_for([point])
+            ));
         }
         let (file, text) = (dir.join("shrunk.toml"), regression_test(point, seed, &shrunk, None));
-        crate::base::text_file::write(&file, crate::load::moved::stored_in(&file, &text))?;
+        let case = match point.simulation.programs() {
+            Some(_) => {
+                let edits = PlanFile::read(self.folder.dir())?.edits();
+                let (unwritten, scenario) = (
+                    shrink::regression(point, seed, &shrunk, None),
+                    self.plan.scenario_of(failure.point),
+                );
+                super::shrink::case_text(unwritten, &file, (scenario, point), &edits)
+            }
+            None => text.clone(),
+        };
+        crate::base::text_file::store(&file, crate::load::moved::stored_in(&file, &case))?;
         let (scenario, point) = one_point(&text).map_err(Error::Internal)?;
         let (trace, diagram) = (dir.join("shrunk.trace"), dir.join("shrunk.mmd"));
         write(&scenario, &point, shrunk.after.seed, &trace, &diagram)?;
@@ -238,7 +262,7 @@ fn keep_logs(point: &Point, seed: u64, dir: &Path, terminal: &Terminal) {
     let logs = crate::load::program::logs(point.simulation.as_ref(), seed);
     let written = logs.iter().try_for_each(|(node, log)| {
         fs::create_dir_all(dir).map_err(Error::io("create", dir))?;
-        crate::base::text_file::write(&dir.join(format!("{node}.log")), log)
+        crate::base::text_file::store(&dir.join(format!("{node}.log")), log)
     });
     match written {
         Err(error) => terminal.warn(&format!("cannot store the logs of the nodes: {error}")),
@@ -262,7 +286,7 @@ fn write(
     // Without a diagram the trace is worth as much.
     let Ok(drawn) = mermaid::failure(&run.outcome, &trace) else { return Ok(()) };
     let drawn = format!("%% {}\n{drawn}", shown.stamp());
-    crate::base::text_file::write(diagram, drawn)
+    crate::base::text_file::store(diagram, drawn)
 }
 
 /// What people are told of the failures of a sweep.
@@ -274,7 +298,7 @@ pub(crate) fn lines(
     edits: &Edits,
 ) -> Vec<String> {
     let (program, sweep) = (registry::program(), quoted(&folder.dir().to_string_lossy()));
-    let mut lines = Vec::new();
+    let (mut lines, allow) = (Vec::new(), flag_for(&plan.points));
     for FailureReport { failure, kept } in told {
         lines.push(failure.line(plan));
         if !failure.witness.is_empty() {
@@ -289,16 +313,23 @@ pub(crate) fn lines(
             continue;
         };
         let trace = quoted(&trace.to_string_lossy());
-        lines.push(format!("      repro   {program} replay {trace}"));
+        lines.push(format!("      repro   {program} replay {trace}{allow}"));
         match smaller {
             Some(Smaller { file, sentence, headline }) => lines.extend([
                 format!("      shrunk  {sentence}"),
                 format!("              {headline}"),
-                format!("      test    cp {} tests/", quoted(&file.to_string_lossy())),
+                // A case of real programs names its scenario by a relative path, so a copy would lose it.
+                match plan.points[failure.point].simulation.programs() {
+                    Some(_) => format!(
+                        "      test    {program} shrink {} -o case.toml",
+                        quoted(&file.to_string_lossy())
+                    ),
+                    None => format!("      test    cp {} tests/", quoted(&file.to_string_lossy())),
+                },
             ]),
             None if failure.shown.is_some() => {
                 let run = failure.run;
-                lines.push(format!("      small   {program} shrink {sweep} --run {run}"));
+                lines.push(format!("      small   {program} shrink {sweep} --run {run}{allow}"));
             }
             None => {}
         }

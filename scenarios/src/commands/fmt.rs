@@ -6,13 +6,15 @@ use serde_json::json;
 
 use crate::arguments::{FmtArgs, Format};
 use crate::base::error::Error;
-use crate::base::overwrite;
 use crate::base::terminal::Terminal;
+use crate::base::text_file;
+use crate::load::case::Case;
 use crate::load::catalog;
 use crate::load::defaults::NEWEST;
 use crate::load::expect::{Claim, Share};
 use crate::load::rewrite::shortened;
 use crate::load::scenario::{self, Overrides, Recorded};
+use crate::load::system_file;
 
 /// Rewrites each file, or with `--check` names those that would change.
 ///
@@ -27,8 +29,12 @@ pub(crate) fn fmt(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Re
 
     let (mut code, mut files) = (0, Vec::new());
     for file in references {
-        // What loads is its expansion, and a question has no shorter form.
-        if super::question::Question::read(file.as_ref())?.is_some() {
+        let bytes = std::fs::read(&file).map_err(Error::io("read", &file))?;
+        let written = text_file::decoded(&bytes, &file)?;
+        // What loads is its expansion, and a question or a case has no shorter form.
+        if super::question::Question::read(file.as_ref())?.is_some()
+            || Case::read(file.as_ref(), &written)?.is_some()
+        {
             continue;
         }
         let shown = super::quoted(&file);
@@ -37,7 +43,9 @@ pub(crate) fn fmt(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Re
             &Overrides::default(),
             Terminal::colours_errors(),
         )?;
-        let (old, defaults) = (read[0].recorded(), read[0].points[0].defaults());
+        let (mut old, defaults) = (read[0].recorded(), read[0].points[0].defaults());
+        // What was loaded has references in place of its secrets.
+        old.files[0].text = written;
         let before = &old.files[0].text;
         let mut new = old.clone();
         new.files[0].text =
@@ -54,7 +62,7 @@ pub(crate) fn fmt(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Re
             code = 12;
             ("differs", "not in the short form".to_owned())
         } else {
-            crate::base::text_file::rewrite(file.as_ref(), &new.files[0].text)?;
+            text_file::store(file.as_ref(), &new.files[0].text)?;
             let kept = format!("; defaults = {defaults} keeps its results");
             ("rewritten", format!("rewritten{}", if defaults < NEWEST { &kept } else { "" }))
         };
@@ -78,9 +86,10 @@ fn require_scenario_file(file: &str) -> Result<(), Error> {
         return Err(Error::usage(message, "synod fmt FILE, or a folder"));
     }
 
-    let is_of_server =
-        catalog::find(file, None).is_ok_and(|it| crate::load::system_file::is_packed(&it.text));
-    let kind = if is_of_server || overwrite::is_server_file(path) {
+    let is_of_server = catalog::find(file, None).is_ok_and(|it| system_file::is_packed(&it.text));
+    let is_no_scenario =
+        || !text_file::read(path).is_ok_and(|text| system_file::is_scenario(&text));
+    let kind = if is_of_server || system_file::has_server_ending(path) && is_no_scenario() {
         "a server's configuration"
     } else if catalog::is_table(path) {
         "a table of answers"

@@ -43,7 +43,14 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
         (None, Some(_)) => Budget::Work(u64::MAX),
     };
     let corpus = Corpus::shared(&scenario, args.out.as_deref());
-    let request = Request { scenario: &scenario, corpus, first: args.seed, budget, test: None };
+    let request = Request {
+        scenario: &scenario,
+        edits: &edits,
+        corpus,
+        first: args.seed,
+        budget,
+        test: None,
+    };
     let search = Search::new(&request);
 
     let pool = crate::base::pool::pool(super::threads::jobs(args.threads.jobs, terminal))?;

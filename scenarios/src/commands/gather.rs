@@ -29,6 +29,7 @@ use crate::runs::sweep::{self, Origin, RunResult, Work};
 use crate::study::aggregates;
 
 use super::failures::{Failure, Failures};
+use super::made_on::Record;
 use super::manifest::{Ending, Manifest};
 use super::tables::{Rows, Tables};
 pub use crate::renamed::gather::*;
@@ -64,6 +65,11 @@ impl SweepJob<'_> {
             kept.add(&series, series.parts(dir, None)?, false)?;
         }
         Ok(kept)
+    }
+
+    /// Whether any run is stored that it would take over.
+    pub(super) fn has_runs(&self) -> Result<bool, Error> {
+        Ok(!Sample::of_parts(self.plan, self.kept()?)?.is_empty())
     }
 
     /// Runs a sample of the kept runs again, before anything is changed.
@@ -144,6 +150,7 @@ pub fn gather(
         tables: job.shard.is_none().then(|| Tables::begin(plan, folder)).transpose()?,
         appender: Appender::new(&series, &parts, &stem),
         timing: Timing::open(&parts, &stem)?,
+        made_on: Record::open(&plan.points, folder, shard),
         folds,
         failures: Failures::default(),
         progress,
@@ -157,7 +164,6 @@ pub fn gather(
     let result = all((&work, &status), recipe.until.as_ref(), &mut kept, &mut taking);
     taking.progress.finish();
     let (made, seeds, adaptive) = result?;
-    super::machines::record(&plan.points, folder, shard)?;
     let runs = seeds.len() * plan.points.len() as u64;
     taking.skip_to(shard.runs(runs));
     let Sink {
@@ -275,6 +281,7 @@ struct Sink<'a> {
     tables: Option<Tables<'a>>,
     appender: Appender,
     timing: Timing,
+    made_on: Record<'a>,
     folds: Vec<Aggregate>,
     failures: Failures,
     progress: Progress<'a>,
@@ -297,6 +304,8 @@ impl Sink<'_> {
         block: Vec<&mut (Option<Rows>, RunResult)>,
         kept: &Kept,
     ) -> Result<(), Error> {
+        // No run is stored before what it has read, even if the sweep is killed.
+        self.made_on.update()?;
         for (rows, made) in block {
             if let (Some(tables), Some(rows)) = (&mut self.tables, rows) {
                 tables.append(rows)?;

@@ -6,8 +6,10 @@ use std::path::{Path, PathBuf};
 
 use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
+use crate::base::overwrite::{self, Output};
 use crate::base::registry::program;
 use crate::base::terminal::{Terminal, Volume};
+use crate::base::text_file;
 
 const SCENARIO: &str = "cluster.toml";
 
@@ -27,24 +29,29 @@ pub(crate) struct InitArgs {
 /// Writes all of the files, or none.
 pub(super) fn init(args: &InitArgs) -> Result<u8, Error> {
     let folder = args.folder.as_deref().unwrap_or(Path::new(""));
-    if let Some((name, _)) =
-        FILES.iter().find(|(name, _)| folder.join(name).symlink_metadata().is_ok())
-    {
+    let has_content = |name: &str| overwrite::check(&folder.join(name), Output::Saved).is_err();
+    if let Some((name, _)) = FILES.iter().find(|(name, _)| has_content(name)) {
         let message =
             format!("{} exists already; nothing was written", folder.join(name).display());
         return Err(Error::usage(message, "synod init NEW-FOLDER"));
     }
     fs::create_dir_all(Path::new(".").join(folder)).map_err(Error::io("create", folder))?;
 
-    let mut terminal = Terminal::new(Volume::Normal);
-    for (name, text) in FILES {
+    for (written, (name, text)) in FILES.into_iter().enumerate() {
         let text = match interpreter().filter(|_| name == SCENARIO) {
             Some(path) => text.replace("\"python3 ", &format!("\"{} ", path.display())),
             None => text.to_owned(),
         };
-        let file = folder.join(name);
-        fs::write(&file, text).map_err(Error::io("write", &file))?;
-        terminal.exact(&format!("wrote    {}", file.display()))?;
+        if let Err(error) = text_file::write(&folder.join(name), Output::Saved, text) {
+            // A part of the files would refuse the repeated command.
+            FILES[..written].iter().for_each(|(name, _)| _ = fs::remove_file(folder.join(name)));
+            return Err(error);
+        }
+    }
+
+    let mut terminal = Terminal::new(Volume::Normal);
+    for (name, _) in FILES {
+        terminal.exact(&format!("wrote    {}", folder.join(name).display()))?;
     }
     let scenario = quoted(&folder.join(SCENARIO).to_string_lossy());
     terminal.exact(&format!("next     {} test {scenario}", program())).map(|()| 0)

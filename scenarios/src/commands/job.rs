@@ -3,15 +3,20 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use records::secrets;
 use serde_json::{Value as Json, json};
 
 use crate::arguments::{Format, TestArgs, ThreadArgs};
 use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
+use crate::base::overwrite::{self, Output};
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
+use crate::base::text_file;
 use crate::debug::shrink::in_toml;
+use crate::load::as_written::FROM_ENV;
 use crate::load::program::seen_from;
+use crate::load::scenario;
 use crate::runs::results::slug;
 
 #[derive(clap::Args)]
@@ -46,8 +51,8 @@ pub(crate) struct JobArgs {
     /// A host that it may look for in vain, such as that of its telemetry.
     #[arg(long, value_name = "HOST")]
     unreachable: Vec<String>,
-    /// A variable of the program; none is inherited.
-    #[arg(long, value_name = "NAME=VALUE")]
+    /// A variable of the program; a NAME alone takes your value. No other is inherited.
+    #[arg(long, value_name = "NAME[=VALUE]")]
     env: Vec<String>,
     /// Write the scenario to this new file; default: below results.
     #[arg(long, value_name = "FILE")]
@@ -62,33 +67,15 @@ pub(crate) struct JobArgs {
 /// Writes the scenario, and tests it.
 pub(super) fn job(args: &JobArgs, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
     let file = match &args.save {
-        Some(file) if file.symlink_metadata().is_ok() => {
-            let message = format!("{} exists already; nothing was written", file.display());
-            let next = format!("synod test {}", quoted(&file.to_string_lossy()));
+        Some(file) if overwrite::check(file, Output::Saved).is_err() => {
+            let shown = quoted(&file.to_string_lossy());
+            let message = format!("{shown} exists already; nothing was written");
+            let next = format!("synod test {shown}, which runs it, or --save with another name");
             return Err(Error::usage(message, next));
         }
-        Some(file) => file.clone(),
-        None => {
-            let name = name_of(&args.program);
-            Path::new("results").join(&name).join(format!("{name}.toml"))
-        }
+        Some(file) => write(args, file).map(|()| file.clone())?,
+        None => own_file(args)?,
     };
-    let folder = Path::new(".").join(file.parent().unwrap_or(Path::new("")));
-    fs::create_dir_all(&folder).map_err(Error::io("create", &folder))?;
-
-    let mut text = String::new();
-    let here = seen_from(&file, ".");
-    if !here.is_empty() {
-        text += &in_toml("folder", &json!(here));
-    }
-    if let Some(team) = &args.team {
-        text += &in_toml("team", &json!(seen_from(&file, team)));
-    }
-    text += &format!("\n{}", in_toml("job", &table(args)?));
-    for url in &args.tool {
-        text += &format!("\n[[tool]]\n{}", in_toml("url", &json!(url)));
-    }
-    crate::base::text_file::write(&file, text.trim_start())?;
     terminal.note(&format!("scenario {}", file.display()));
 
     let (paths, seeds) = (vec![file.to_string_lossy().into_owned()], args.seeds.clone());
@@ -97,6 +84,59 @@ pub(super) fn job(args: &JobArgs, format: Format, terminal: &mut Terminal) -> Re
         format,
         terminal,
     )
+}
+
+/// The scenario of this very job below `results`, which is written unless it is there. Another job, or an edit, keeps its file.
+fn own_file(args: &JobArgs) -> Result<PathBuf, Error> {
+    let (stem, mut number) = (name_of(&args.program), 1);
+    loop {
+        let name = if number == 1 { stem.clone() } else { format!("{stem}-{number}") };
+        let file = Path::new("results").join(&name).join(format!("{name}.toml"));
+        if file.symlink_metadata().is_err() {
+            return write(args, &file).map(|()| file);
+        }
+        if fs::read_to_string(&file).ok() == Some(text(args, &file)?) {
+            return Ok(file);
+        }
+        number += 1;
+    }
+}
+
+/// Writes the scenario if it is valid and its program can run. Otherwise it would refuse the corrected command.
+fn write(args: &JobArgs, file: &Path) -> Result<(), Error> {
+    let folder = Path::new(".").join(file.parent().unwrap_or(Path::new("")));
+    let new = Vec::from_iter(
+        folder.ancestors().take_while(|it| !it.exists() && it.file_name().is_some()),
+    );
+    fs::create_dir_all(&folder).map_err(Error::io("create", &folder))?;
+
+    let written = text(args, file).and_then(|text| {
+        super::machines::admit(&scenario::unwritten(file, &text)?.points)?;
+        text_file::write(file, Output::Saved, text)
+    });
+    written.inspect_err(|_| new.iter().for_each(|folder| _ = fs::remove_dir(folder)))
+}
+
+/// The scenario as it stands in this file.
+fn text(args: &JobArgs, file: &Path) -> Result<String, Error> {
+    let mut text = super::save::with_format("");
+    let here = seen_from(file, ".");
+    if !here.is_empty() {
+        text += &in_toml("folder", &json!(here));
+    }
+    if let Some(team) = &args.team {
+        text += &in_toml("team", &json!(seen_from(file, team)));
+    }
+    text += &format!("\n{}", in_toml("job", &table(args)?));
+    for url in &args.tool {
+        text += &format!("\n[[tool]]\n{}", in_toml("url", &json!(url)));
+    }
+    Ok(text)
+}
+
+/// A word of the shell has no placeholders.
+fn escaped(word: &str) -> String {
+    word.replace("{{", r"\{{")
 }
 
 /// The last word that names a file is the script, if there is one.
@@ -109,6 +149,7 @@ fn table(args: &JobArgs) -> Result<Json, Error> {
     let JobArgs {
         program, deadline, most_calls, most_cost, result, tolerates, unreachable, ..
     } = args;
+    let program = Vec::from_iter(program.iter().map(|word| escaped(word)));
     let mut job = json!({
         "command": program, "deadline": deadline, "result": result, "most_calls": most_calls,
         "tolerates": tolerates, "most_cost": most_cost, "unreachable": unreachable,
@@ -116,18 +157,20 @@ fn table(args: &JobArgs) -> Result<Json, Error> {
     job.as_object_mut().expect("a table").retain(|_, it| !it.is_null() && *it != json!([]));
 
     for pair in &args.env {
-        // The value is not repeated in an error, since it may be a key.
-        let refusal = |message: &str| Error::usage(message, "--env PAYMENTS=http://payments");
         let (name, value) =
-            pair.split_once('=').ok_or_else(|| refusal("--env takes NAME=VALUE"))?;
-        if name.ends_with("_API_KEY")
-            && ["OPENAI", "ANTHROPIC"].iter().any(|it| name.starts_with(it))
-        {
-            return Err(refusal(
-                "the simulated provider needs no key, and the scenario would store it",
-            ));
+            pair.split_once('=').map_or((pair.as_str(), None), |(name, it)| (name, Some(it)));
+        // A lone word may be a key that lacks its name, so no error repeats it.
+        if value.is_none() && std::env::var_os(name).is_none() {
+            let message = "--env takes NAME=VALUE, or the name of a variable that is set";
+            return Err(Error::usage(message, "--env PAYMENTS=http://payments"));
         }
-        job["env"][name] = json!(value);
+        job["env"][name] = match value {
+            None => json!({ FROM_ENV: name }),
+            Some(value) if secrets::is_secret(name, value) => {
+                json!({ FROM_ENV: secrets::set_aside(name, value) })
+            }
+            Some(value) => json!(escaped(value)),
+        };
     }
     Ok(job)
 }

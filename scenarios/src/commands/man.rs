@@ -40,7 +40,11 @@ fn all(command: &Command, folder: &Path, terminal: &mut Terminal) -> Result<u8, 
     fs::create_dir_all(folder).map_err(Error::io("create", folder))?;
     for page in std::iter::once(command).chain(command.get_subcommands()) {
         let path = folder.join(format!("{}.1", name(page)));
-        crate::base::text_file::write(&path, roff(page)?)?;
+        crate::base::text_file::write(
+            &path,
+            crate::base::overwrite::Output::ManualPage,
+            roff(page)?,
+        )?;
         terminal.exact(&format!("  wrote    {}", path.display()))?;
     }
     Ok(0)

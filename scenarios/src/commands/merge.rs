@@ -53,7 +53,8 @@ pub(crate) fn merge(
     let others = folders.iter().zip(ids).filter(elsewhere);
     let others = others.map(|(dir, id)| (results::parts_of(dir), id)).collect();
     terminal.note(&title(&plan));
-    super::machines::differences(&folders).iter().for_each(|line| terminal.warn(line));
+    super::made_on::differences(&folders).iter().for_each(|line| terminal.warn(line));
+    super::made_on::copy(&folders, &folder)?;
     let jobs = super::threads::jobs(None, terminal);
     let job = SweepJob { plan: &plan, recipe: &recipe, folder: &folder, shard: None, jobs, others };
     let explained = |error: Error| of_versions(error, &recipe.engines);
@@ -77,7 +78,10 @@ pub(crate) fn merge(
         let (runs, named) = (plan.runs(), named.join(", "));
         terminal.warn(&format!("{missing} of {runs} runs are missing: {named}{more}"));
         let dir = super::quoted(&folder.dir().to_string_lossy());
-        terminal.next(&format!("synod sweep --resume {dir}"));
+        terminal.next(&format!(
+            "synod sweep --resume {dir}{}",
+            crate::load::permit::flag_for(&plan.points)
+        ));
     }
     // A round is whole, and does not suffice.
     let unknown = result.adaptive.filter(|adaptive| !adaptive.reached && missing == 0);
@@ -174,7 +178,7 @@ fn common(folders: &[PathBuf]) -> Result<(PlanFile, Vec<String>), Error> {
         let first = &recipes[0];
         let differs = if !is_one_sweep((first, &folders[0]), (recipe, dir))? {
             let ids = format!("the ids {} and {}", first.id, recipe.id);
-            let changed = super::machines::changed_files(
+            let changed = super::made_on::changed_files(
                 &files_of(first, &folders[0]),
                 &files_of(recipe, dir),
             );

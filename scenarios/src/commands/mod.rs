@@ -3,6 +3,7 @@
 pub(crate) mod threads;
 mod honoured;
 mod machines;
+mod made_on;
 mod loading;
 mod examples;
 pub(crate) mod question;

@@ -1,7 +1,7 @@
 //! Finds and locks the folder that the runs of a sweep go to.
 //!
-//! Stored runs are continued only if a sample of them repeats identically. Otherwise they stay whole: a new
-//! sweep gets a folder beside them, and a resumed one moves them aside.
+//! Stored runs are continued only if what they read is unchanged, and a sample of them repeats identically. Otherwise
+//! they stay whole: a new sweep gets a folder beside them, and a resumed one moves them aside.
 
 use std::fs;
 use std::path::Path;
@@ -10,12 +10,15 @@ use std::sync::atomic::AtomicBool;
 use crate::arguments::SweepArgs;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
+use crate::load::permit::has_commands;
+use crate::runs::outdated::{self, Writes};
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::{self, PlanFile};
 use crate::runs::results::{self, ENGINE, Folder, HeldLock, Lock};
 use crate::runs::sample::Repeated;
 
 use super::gather::{SweepJob, describe};
+use super::made_on;
 use super::threads::hold;
 
 /// A folder that is ready for runs.
@@ -50,7 +53,12 @@ impl Opening<'_> {
     /// The newest folder of this experiment, or a new one beside it.
     pub(super) fn begin(&self, plan: &Plan, recipe: &mut PlanFile) -> Result<Opened, Error> {
         let (out, name) = (&self.args.out, results::folder_name(plan));
-        let [newest, next] = results::newest(out, &name, &recipe.id);
+        let writes = match (self.args.share(), self.args.ending.no_figures) {
+            (Some(_), _) => Writes::Parts,
+            (None, true) => Writes::Tables,
+            (None, false) => Writes::Figures,
+        };
+        let [newest, next] = outdated::folder_for(out, &name, recipe, writes);
         recipe.id = newest;
         let folder = Folder::create(out, &name, &recipe.id)?;
         let locks = self.locks(&folder)?;
@@ -117,7 +125,7 @@ impl Opening<'_> {
         }
     }
 
-    /// How the first stored run differs that this version makes differently.
+    /// Why the stored runs cannot be reused: an input has changed, or this version makes one differently.
     fn difference(
         &self,
         folder: &Folder,
@@ -126,7 +134,17 @@ impl Opening<'_> {
     ) -> Result<Option<String>, Error> {
         let dir = folder.dir();
         let is_ours = recipe.engines.iter().all(|engine| engine == ENGINE);
-        match self.job(folder, plan, recipe).repeat(self.stopped, self.terminal)? {
+        let job = self.job(folder, plan, recipe);
+        if plan.points.iter().any(has_commands) && job.has_runs()? {
+            // The rounds of a shard are made by repeating its command.
+            let is_continued =
+                self.args.resume.is_some() || job.shard.is_some() && recipe.until.is_some();
+            let unknown = made_on::unknown(&plan.points).filter(|_| !is_continued);
+            if let Some(reason) = made_on::changed(&plan.points, dir, job.shard).or(unknown) {
+                return Ok(Some(reason));
+            }
+        }
+        match job.repeat(self.stopped, self.terminal)? {
             Repeated::Changed(difference) => Ok(Some(difference)),
             // The parts were deleted or are of other seeds, so the table is the only copy of its runs.
             Repeated::Identical(0) if !is_ours && dir.join("runs.csv").is_file() => {

@@ -19,6 +19,7 @@ use crate::load::system_file::AND;
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
+    format: Option<i64>,
     question: Question,
 }
 
@@ -64,8 +65,8 @@ pub(super) fn save(
     }
     question.arguments.extend(further);
 
-    let text =
-        toml::to_string_pretty(&File { question }).map_err(|it| Error::Internal(it.to_string()))?;
+    let text = toml::to_string_pretty(&File { format: Some(text_file::FORMAT.into()), question })
+        .map_err(|it| Error::Internal(it.to_string()))?;
     super::save::write_new(file, &text, terminal)
 }
 
@@ -77,8 +78,11 @@ impl Question {
         let Some(text) = text.filter(|text| is_question(text)) else { return Ok(None) };
 
         let invalid = |reason: &str| Error::Invalid(format!("error: {}: {reason}", file.display()));
-        let File { question } =
+        let File { format, question } =
             toml::from_str(&text).map_err(|it| invalid(it.to_string().trim_end()))?;
+        if let Some(reason) = format.and_then(crate::load::draft::file::unknown_format) {
+            return Err(invalid(&reason));
+        }
         if !["compare", "review"].contains(&question.kind.as_str()) {
             return Err(invalid(&format!(
                 "the kind of a question is \"compare\" or \"review\", and not {:?}",

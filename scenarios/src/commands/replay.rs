@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::Trace;
 
-use crate::arguments::{Format, ReplayArgs};
+use crate::arguments::{Format, ReplayArgs, StoredArgs};
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, painted};
@@ -42,9 +42,9 @@ pub(crate) fn replay(
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
-    args.moved.apply()?;
+    args.stored.moved.apply()?;
     let result = match &args.diff {
-        Some(other) => diff(&args.from_where, other, format, terminal),
+        Some(other) => diff(args, other, format, terminal),
         None => again(args, format, terminal),
     };
     match result {
@@ -86,10 +86,14 @@ fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u
     check(&args.view, format)?;
     let source = results::meant(&args.from_where);
     let rerun = match args.run {
-        Some(run) => of_row(&source, run)?,
-        None if !source.is_dir() => of_capsule(&source, terminal)?,
+        Some(run) => of_row(&source, run, &args.stored)?,
+        None if !source.is_dir() => of_capsule(&source, &args.stored, terminal)?,
         None if args.selection.only.is_empty() => return Err(rerun::which("replay", &source)),
-        None => of_row(&source, rerun::most_telling(&source, None, &args.selection.only)?)?,
+        None => of_row(
+            &source,
+            rerun::most_telling(&source, None, &args.selection.only)?,
+            &args.stored,
+        )?,
     };
     selection::check_names(&args.selection.only, std::iter::once(&rerun.point))?;
     let view = with_nodes(&args.view, &rerun.point)?;
@@ -113,10 +117,10 @@ fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u
     Ok(code)
 }
 
-fn of_row(folder: &Path, number: u64) -> Result<Rerun, Error> {
+fn of_row(folder: &Path, number: u64, stored: &StoredArgs) -> Result<Rerun, Error> {
     let Recorded { scenario, point, seed, verdict, trace_hash, is_ours, .. } =
         rerun::find(folder, number)?;
-    super::machines::admit([&point])?;
+    super::machines::admit_stored(std::slice::from_ref(&point), stored)?;
     let run = TracedRun::of(&point, seed)?;
     let outcome = &run.outcome;
     let got = format!("{:016x}", outcome.fingerprint);
@@ -147,7 +151,7 @@ fn headline(is_ours: bool) -> String {
     }
 }
 
-fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
+fn of_capsule(path: &Path, stored: &StoredArgs, terminal: &Terminal) -> Result<Rerun, Error> {
     let file = RunFile::load(path)?;
     let (scenario, point, unknown) = file.known_scenario(path)?;
     for key in unknown {
@@ -156,7 +160,7 @@ fn of_capsule(path: &Path, terminal: &Terminal) -> Result<Rerun, Error> {
             .warn(&format!("{path}: ignored the key `{key}` of {engine}, unknown in this build"));
     }
     point.derived.notes.iter().for_each(|note| terminal.note(note));
-    super::machines::admit([&point])?;
+    super::machines::admit_stored(std::slice::from_ref(&point), stored)?;
     let run = TracedRun::of(&point, file.head.seed)?;
     let again =
         Shown { scenario: &scenario, point: &point, run: &run }.file(file.head.text.clone())?;
@@ -297,8 +301,16 @@ impl Rerun {
 const CONTEXT: usize = 3;
 
 /// Shows where two runs part.
-fn diff(one: &Path, other: &Path, format: Format, terminal: &mut Terminal) -> Result<u8, Error> {
-    let (one, other) = (of_capsule(one, terminal)?, of_capsule(other, terminal)?);
+fn diff(
+    args: &ReplayArgs,
+    other: &Path,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    let (one, other) = (
+        of_capsule(&args.from_where, &args.stored, terminal)?,
+        of_capsule(other, &args.stored, terminal)?,
+    );
     for (name, rerun) in [("a", &one), ("b", &other)] {
         if !rerun.told.alike {
             terminal.warn(&format!("{name} does not replay:\n{}", rerun.told.lines.join("\n")));

@@ -186,7 +186,7 @@ pub(super) fn write(
         return Ok((rendered, Some(page)));
     }
     let texts: Vec<&String> = folder.added.iter().map(|(text, _)| text).collect();
-    crate::base::text_file::write(&dir.join(ADDED), format!("{:#}\n", json!(texts)))?;
+    crate::base::text_file::store(&dir.join(ADDED), format!("{:#}\n", json!(texts)))?;
     folder.charts.retain(|asked| names.contains(&asked.spec.name));
     Ok((charts::read_tables(dir, &plan, &folder.charts, false)?.write()?, Some(page)))
 }

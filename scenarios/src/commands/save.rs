@@ -1,7 +1,5 @@
 //! `--save FILE`: the scenario that a command line stands for.
 
-use std::fs;
-use std::io::Write as _;
 use std::path::Path;
 
 use serde_json::{Map, Value as Json, json};
@@ -11,16 +9,19 @@ use crate::base::document::{splice, take};
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::key;
+use crate::base::overwrite::{self, Output};
 use crate::base::seeds::Seeds;
 use crate::base::setting_names::{SHORT, first_step, short_setting};
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
+use crate::base::text_file;
 use crate::debug::shrink::in_toml;
 use crate::load::catalog::PROTOCOL;
 use crate::load::curve;
 use crate::load::defaults::NEWEST;
 use crate::load::derived::Assumed;
 use crate::load::draft::compared::{COMPARED, LOAD};
+use crate::load::draft::file::FORMAT_KEY;
 use crate::load::draft::scenario::apply_edit;
 use crate::load::grid::{Axis, SIDES, axis};
 use crate::load::point::{Point, at, entry, inline, plain, settings};
@@ -158,28 +159,25 @@ pub(super) fn scenario(
     })
 }
 
-fn exists(file: &Path) -> Error {
-    let message =
-        format!("{} exists, and is not overwritten", super::quoted(&file.to_string_lossy()));
-    Error::usage(message, "--save with another name")
-}
-
 /// For a command that saves after its runs, which would be in vain if the name were taken.
 pub(super) fn require_free(file: &Path) -> Result<(), Error> {
-    if fs::symlink_metadata(file).is_ok() { Err(exists(file)) } else { Ok(()) }
+    overwrite::check(file, Output::Saved)
 }
 
 /// Writes a scenario, unless there is a file of that name.
 pub(super) fn write_new(file: &Path, text: &str, terminal: &Terminal) -> Result<(), Error> {
-    let shown = super::quoted(&file.to_string_lossy());
-    match fs::File::create_new(file)
-        .and_then(|mut it| it.write_all(text.as_bytes()).inspect_err(|_| _ = fs::remove_file(file)))
-    {
-        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Err(exists(file)),
-        written => written
-            .map(|()| terminal.note(&format!("saved    {shown}")))
-            .map_err(Error::io("write", file)),
+    text_file::write(file, Output::Saved, with_format(text))?;
+    terminal.note(&format!("saved    {}", super::quoted(&file.to_string_lossy())));
+    Ok(())
+}
+
+/// A scenario that states its format.
+pub(super) fn with_format(text: &str) -> String {
+    if text.parse::<toml::Table>().is_ok_and(|root| root.contains_key(FORMAT_KEY)) {
+        return text.to_owned();
     }
+    let gap = if text.starts_with('[') { "\n" } else { "" };
+    format!("{FORMAT_KEY} = {}\n{gap}{text}", text_file::FORMAT)
 }
 
 /// The `[protocol]` of the name of a protocol or a system.

@@ -295,7 +295,7 @@ fn exported(
     })
 }
 
-pub(super) fn write(text: &str, out: Option<&Path>, terminal: &mut Terminal) -> Result<(), Error> {
+fn write(text: &str, out: Option<&Path>, terminal: &mut Terminal) -> Result<(), Error> {
     write_lines(out, (terminal, Terminal::exact), |line| {
         text.lines().try_for_each(|text| line(text).map(drop))
     })
@@ -310,9 +310,15 @@ fn write_lines(
     let Some(path) = out else {
         return make(&mut |line| print(terminal, line).map(|()| !terminal.is_closed()));
     };
-    crate::base::text_file::write_with(path, |file: &mut dyn Write| {
-        make(&mut |line| writeln!(file, "{line}").map(|()| true).map_err(Error::io("write", path)))
-    })?;
+    crate::base::text_file::write_with(
+        path,
+        crate::base::overwrite::Output::Export,
+        |file: &mut dyn Write| {
+            make(&mut |line| {
+                writeln!(file, "{line}").map(|()| true).map_err(Error::io("write", path))
+            })
+        },
+    )?;
     if path.is_file() {
         terminal.note(&format!("wrote    {}", path.display()));
     }

@@ -7,12 +7,16 @@ use sim_core::outcome::Outcome;
 
 use super::honoured::SHRINK;
 use crate::arguments::{Format, ScenarioArgs, ShrinkArgs};
+use crate::base::edit::Edits;
 use crate::base::error::Error;
-use crate::base::overwrite::{self, CommandScope};
+use crate::base::overwrite::{self, CommandScope, Output};
 use crate::base::terminal::Terminal;
-use crate::debug::shrink::{self, Case, Limit, Shrunk, Task, headline, regression_test, sentence};
+use crate::debug::shrink::{self, Case, Limit, Shrunk, Task, headline, sentence};
+use crate::debug::shrink::{Source, Unwritten};
+use crate::load::case;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
+use crate::runs::plan_file::PlanFile;
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results;
 use crate::runs::table::assumptions;
@@ -26,12 +30,12 @@ pub(crate) fn shrink(
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
-    args.moved.apply()?;
+    args.stored.moved.apply()?;
     let _scope = CommandScope::begin();
-    let Wanted { scenario, point, place, seed } = wanted(args, terminal)?;
+    let Wanted { scenario, point, place, seed, edits } = wanted(args, terminal)?;
     super::repeatable(&point)?;
     if let Some(out) = &args.out {
-        overwrite::check(out)?;
+        overwrite::check(out, Output::Case)?;
     }
     for stamp in crate::output::caveat::stamps(&point) {
         terminal.note(&stamp);
@@ -62,9 +66,15 @@ pub(crate) fn shrink(
         let more = args.tries.max(1).saturating_mul(4);
         terminal.warn(&format!("stopped after {} tries; --tries {more} allows more", shrunk.tries));
     }
-    let text = regression_test(&point, seed, &shrunk, args.known.as_deref());
+    let unwritten = shrink::regression(&point, seed, &shrunk, args.known.as_deref());
+    let file = args.out.as_deref().unwrap_or(Path::new("case.toml"));
+    let text = case_text(unwritten, file, (&scenario, &point), &edits);
     let kept = match &args.out {
-        Some(out) => crate::base::text_file::write(out, crate::load::program::kept_in(out, &text)),
+        Some(out) => crate::base::text_file::write(
+            out,
+            Output::Case,
+            crate::load::program::kept_in(out, &text),
+        ),
         None => Ok(()),
     };
     if format == Format::Json {
@@ -92,6 +102,28 @@ struct Wanted {
     /// The place of the point in its scenario.
     place: usize,
     seed: u64,
+    /// What was laid over the scenario.
+    edits: Edits,
+}
+
+/// The text of a case in this file. One of real programs names its scenario, wherever that has a file.
+pub(super) fn case_text(
+    unwritten: Unwritten,
+    file: &Path,
+    (scenario, point): (&Scenario, &Point),
+    edits: &Edits,
+) -> String {
+    if point.simulation.programs().is_none() || !Path::new(&scenario.shown).is_file() {
+        return unwritten.copy();
+    }
+    // A case that is shrunk further stays one of the same scenario.
+    let (named, edits, origin) = match case::source_of(point, edits) {
+        Some((named, edits, origin)) => (named, edits, Some(origin)),
+        None => (scenario.shown.clone(), edits.clone(), None),
+    };
+    let (file, point) =
+        (crate::load::program::seen_from(file, &named), origin.as_ref().unwrap_or(point));
+    unwritten.naming(&Source { file, edits: &edits, point, digests: Default::default() })
 }
 
 /// The run that is to be shrunk: of a scenario by its seed, or of a sweep by its number.
@@ -102,7 +134,7 @@ fn wanted(args: &ShrinkArgs, terminal: &Terminal) -> Result<Wanted, Error> {
     if !is_stored && args.run.is_none() {
         let (scenario, point) = super::one(name, &over.edits(), Some(SHRINK), terminal)?;
         let seed = super::seed(args.seed, &scenario, terminal);
-        return Ok(Wanted { scenario, point, place: 0, seed });
+        return Ok(Wanted { scenario, point, place: 0, seed, edits: over.edits() });
     }
 
     let only = if is_stored { rerun::selected(&over.edits(), "shrink")? } else { Vec::new() };
@@ -112,9 +144,9 @@ fn wanted(args: &ShrinkArgs, terminal: &Terminal) -> Result<Wanted, Error> {
         None => rerun::most_telling(&source, args.seed, &only)?,
     };
     let Recorded { scenario, point, place, seed, .. } = rerun::find(&source, run)?;
-    super::machines::admit([&point])?;
+    super::machines::admit_stored(std::slice::from_ref(&point), &args.stored)?;
     super::changed::warn(&source, run, (&scenario, &point, seed), terminal)?;
-    Ok(Wanted { scenario, point, place, seed })
+    Ok(Wanted { scenario, point, place, seed, edits: PlanFile::read(&source)?.edits() })
 }
 
 /// How far it has come.

@@ -32,11 +32,15 @@ pub(crate) fn sweep(
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
-    args.moved.apply()?;
+    args.stored.moved.apply()?;
     args.extra.apply(terminal);
     let jobs = jobs(args.threads.jobs, terminal);
     let (mut plan, mut recipe, resumed) = pool(jobs)?.install(|| plan(args, terminal))?;
-    super::machines::admit(&plan.points)?;
+    match args.resume {
+        Some(_) => super::machines::admit_stored(&plan.points, &args.stored)?,
+        None => super::machines::admit(&plan.points)?,
+    }
+    let allow = crate::load::permit::flag_for(&plan.points);
     if args.dry_run {
         if format != Format::Json {
             terminal.line(&title(&plan))?;
@@ -102,7 +106,7 @@ pub(crate) fn sweep(
         let dir = super::quoted(&folder.dir().to_string_lossy());
         let stored = if made > 0 { ", which are stored" } else { "" };
         terminal.warn(&format!("interrupted after {made} of {planned} runs{stored}"));
-        terminal.next(&format!("synod sweep --resume {dir}{share}"));
+        terminal.next(&format!("synod sweep --resume {dir}{share}{allow}"));
     }
     Ok(code)
 }
@@ -141,10 +145,12 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
         return resumed(results::meant(dir));
     }
     let mut edits = args.laid.edits_with(&args.over);
+    let (scenarios, _) = scenario::open(&args.scenarios, &edits, Terminal::colours_errors())?;
     if let Some(file) = &args.keep.save {
+        // A file whose programs cannot run would refuse the corrected command.
+        super::machines::admit(scenarios.iter().flat_map(|scenario| &scenario.points))?;
         super::save::save(file, (&args.scenarios, &edits), args.seeds.as_ref(), terminal)?;
     }
-    let (scenarios, _) = scenario::open(&args.scenarios, &edits, Terminal::colours_errors())?;
     for scenario in &scenarios {
         super::announce(scenario, terminal);
         honoured::SWEEP.note_others(scenario, terminal);

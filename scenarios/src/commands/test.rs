@@ -12,6 +12,7 @@ use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::key;
 use crate::base::lists::distinct;
+use crate::base::overwrite::{self, Output};
 use crate::base::pool::pool;
 use crate::base::sources::Sources;
 use crate::base::stopwatch::Stopwatch;
@@ -25,6 +26,7 @@ use crate::load::scenario::{self, selection};
 use crate::output::dry_run::Estimate;
 use crate::output::progress;
 use crate::output::suite::{self, Suite, Tried, Wording, github, junit};
+use crate::runs::outdated::{self, Writes};
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
 use crate::runs::results::{self, ENGINE, Folder, Lock};
@@ -38,6 +40,9 @@ use super::screen::{self, Screen};
 use super::tables::Tables;
 use super::{curve, honoured};
 use crate::debug::reproduce::TracedRun;
+
+/// Where outputs go by default.
+const RESULTS: &str = "results";
 
 /// Seconds from which on the end of a scenario is told at once.
 const SLOW_S: f64 = 2.0;
@@ -66,11 +71,11 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
     let (mut planned, sources) =
         plan_all(args, jobs, terminal).inspect_err(|it| report(it, terminal))?;
     if let Some(path) = &args.junit {
-        crate::base::overwrite::check(path)?;
+        overwrite::check(path, Output::Junit)?;
     }
     let interrupted = super::threads::interruption();
     let searched = search_all(&planned, args, (jobs, &interrupted), format, terminal);
-    let searched = searched.inspect_err(|error| report(error, terminal))?;
+    let (searched, mut unwritten) = searched.inspect_err(|error| report(error, terminal))?;
 
     // A sweep of a file that was searched is only for its limits.
     planned.retain(|(plan, _)| {
@@ -83,12 +88,14 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
     let mut single = None;
     for (study, details) in studies.iter().zip(details) {
         let plan = &study.plan;
-        let recipe = PlanFile::of(plan, (&details.edits).into(), None);
+        let mut recipe = PlanFile::of(plan, (&details.edits).into(), None);
         let sources = details.sources.as_ref().unwrap_or(&sources);
-        let folder = args.out.as_ref();
-        let folder = folder
-            .map(|out| Folder::create(out, &results::folder_name(plan), &recipe.id))
-            .transpose()?;
+        let name = results::folder_name(plan);
+        if let Some(out) = &args.out {
+            [recipe.id, _] = outdated::folder_for(out, &name, &recipe, Writes::Tables);
+        }
+        let folder =
+            args.out.as_ref().map(|out| Folder::create(out, &name, &recipe.id)).transpose()?;
         let hold = |folder| super::threads::hold(folder, &Lock::whole(), &interrupted, terminal);
         let held = folder.as_ref().map(hold).transpose()?;
         let arguments = arguments_for(plan, args);
@@ -134,6 +141,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
     let passed = count(|answer| answer == Answer::Holds);
     let failed = count(|answer| matches!(answer, Answer::Broken(_)));
     let inconclusive = count(|answer| answer == Answer::Open);
+    let mut told = Ok(());
     if format == Format::Json {
         let scenario = |(place, suite): (usize, &Suite)| {
             let mut scenario = suite.json();
@@ -143,7 +151,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
             }
             scenario
         };
-        terminal.document(&json!({
+        told = terminal.document(&json!({
             "schema": "synod.test/1",
             "engine": ENGINE,
             "answer": suite::answer(&suites, &wordings, all),
@@ -153,7 +161,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
             "status": status.word(),
             "exit_code": code,
             "scenarios": suites.iter().enumerate().map(scenario).collect::<Vec<_>>(),
-        }))?;
+        }));
     } else if swept > 0 {
         let is_verbose = terminal.is_verbose() && !terminal.wants_markdown();
         let mut screen =
@@ -161,14 +169,15 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
         if plans.len() == 1 && !is_verbose || terminal.wants_markdown() {
             screen.assume(plans.iter().flat_map(|plan| &plan.points));
         }
-        screen.show(&again(args, &edits, terminal), terminal)?;
+        told = screen.show(&again(args, &edits, terminal), terminal);
     }
     // What was found is told by now, whether or not a file takes it.
     let junit = args.junit.as_ref().map(|path| {
-        crate::base::text_file::write(path, junit::report(&suites, &wordings, !args.xunit)?)?;
+        let report = junit::report(&suites, &wordings, !args.xunit)?;
+        crate::base::text_file::write(path, Output::Junit, report)?;
         terminal.wrote("junit", path)
     });
-    if format != Format::Json && swept > 0 {
+    if format != Format::Json && swept > 0 && told.is_ok() {
         args.out
             .iter()
             .try_for_each(|out| terminal.exact(&format!("results  {}", out.display())))?;
@@ -179,45 +188,55 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
             ))?;
         }
     }
-    junit.transpose()?;
-    if args.github {
-        tell_github(&suites, &wordings, &plans, terminal)?;
+    let github = args.github.then(|| tell_github(&suites, &wordings, &plans, terminal));
+    unwritten.extend([Some(told), junit, github].into_iter().flatten().filter_map(Result::err));
+    if code == 0 && !unwritten.is_empty() {
+        return Err(unwritten.remove(0));
     }
+    // The exit code of a failure is part of its verdict.
+    unwritten.iter().for_each(|error| terminal.warn(&format!("error: {error}")));
     Ok(code)
 }
 
-/// Searches each file of machines, and tells what it finds.
+/// Searches each file of machines, and tells what it finds. Also returns the errors of its outputs, which stop nothing.
 fn search_all(
     planned: &[(Plan, Details)],
     args: &TestArgs,
     (jobs, interrupted): (usize, &AtomicBool),
     format: Format,
     terminal: &mut Terminal,
-) -> Result<Vec<Searched>, Error> {
-    let options = machines::Options {
-        seeds: args.seeds.as_ref(),
-        is_quick: args.quick,
-        is_quiet: terminal.is_quiet(),
-        out: args.out.as_deref().unwrap_or(Path::new("results")),
-        interrupted,
-    };
-    let mut all = Vec::new();
+) -> Result<(Vec<Searched>, Vec<Error>), Error> {
+    let (mut all, mut unwritten) = (Vec::new(), Vec::new());
     for (plan, details) in planned.iter().filter(|(plan, _)| machines::is_searched(plan)) {
         // A plan has taken the points of its scenario.
         let recorded = [plan.scenarios[0].recorded()];
         let scenario = &scenario::reopen(&recorded, &details.edits, false)?.0[0];
-        let searched = pool(jobs)?.install(|| machines::search(scenario, &options))?;
-        match format {
-            Format::Human => terminal.exact(&searched.text)?,
+        let options = machines::Options {
+            seeds: args.seeds.as_ref(),
+            edits: &details.edits,
+            is_quick: args.quick,
+            is_quiet: terminal.is_quiet(),
+            out: args.out.as_deref().unwrap_or(Path::new(RESULTS)),
+            interrupted,
+        };
+        let threads = pool(jobs)?;
+        let mut searched = threads.install(|| machines::search(scenario, &options))?;
+        let told = match format {
+            Format::Human => terminal.exact(&searched.text),
             Format::Markdown => {
-                terminal.out(&format!("    {}\n\n", searched.text.replace('\n', "\n    ")))?;
+                terminal.out(&format!("    {}\n\n", searched.text.replace('\n', "\n    ")))
             }
-            Format::Json => {}
+            Format::Json => Ok(()),
+        };
+        if told.is_err() {
+            terminal.warn(&searched.text);
         }
+        unwritten.extend(told.err());
+        unwritten.extend(threads.install(|| searched.write_folder()).err());
         searched.warnings.iter().for_each(|warning| terminal.warn(&format!("warning: {warning}")));
         all.push(searched);
     }
-    Ok(all)
+    Ok((all, unwritten))
 }
 
 /// Says what the runs of all scenarios would cost.
@@ -309,26 +328,18 @@ fn errors_by_file(args: &TestArgs, error: &Error) -> Vec<(String, Error)> {
 /// Writes the JUnit report of a test that ran nothing, with an error for each of these names.
 pub(crate) fn report_error(args: &TestArgs, errors: &[(String, &Error)], terminal: &Terminal) {
     let Some(path) = &args.junit else { return };
-    // The error may have come before all inputs were read, so the file might be one of them.
-    if !is_report_or_free(path) {
+    if overwrite::check(path, Output::Junit).is_err() {
         let shown = super::quoted(&path.to_string_lossy());
-        terminal.warn(&format!("{shown} is no JUnit report, and is not overwritten"));
+        terminal.warn(&format!("{shown} is no JUnit report of Synod, and is not overwritten"));
         return;
     }
     let suites: Vec<Suite> =
         errors.iter().map(|(name, error)| Suite::of_error(name, error)).collect();
     let written = junit::report(&suites, &[], !args.xunit)
-        .and_then(|xml| crate::base::text_file::write(path, xml));
+        .and_then(|xml| crate::base::text_file::store(path, xml));
     if let Err(error) = written {
         terminal.warn(&format!("error: {error}"));
     }
-}
-
-/// Whether a path has no file, an empty one, or a JUnit report.
-fn is_report_or_free(path: &Path) -> bool {
-    !path.is_file()
-        || crate::base::text_file::read(path)
-            .is_ok_and(|text| text.is_empty() || text.contains("<testsuite"))
 }
 
 /// The arguments of this command with one scenario in place of its paths, for the cheaper command of an estimate.
@@ -397,25 +408,43 @@ pub(super) fn references(paths: &[String], filters: &[String]) -> Result<Vec<Str
 }
 
 /// The scenario files of a folder and all below it, in order. What begins with `_` or `.` is for
-/// others to extend, a `Cargo.toml` is no scenario, and a test replays its own kept cases.
+/// others to extend, and a test replays its own kept cases. Results and the files of other tools are left out.
 fn gather(folder: &Path, found: &mut Vec<String>) -> Result<(), Error> {
     for entry in super::gather::entries(folder)? {
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
-        let has_kept_cases = path.extension().is_some_and(|ending| ending == machines::KEPT);
-        if name.starts_with(['_', '.']) || name == "Cargo.toml" || has_kept_cases {
+        let has_kept_cases =
+            path.extension().is_some_and(|ending| ending == crate::load::case::KEPT);
+        if name.starts_with(['_', '.']) || has_kept_cases || has_results(&path) {
             continue;
         }
         // A link to a folder is not followed: it may lead back.
         let kind = entry.file_type().map_err(Error::io("read", &path))?;
         if kind.is_dir() {
             gather(&path, found)?;
-        } else if path.extension().is_some_and(|ending| ending == "toml") && path.is_file() {
+        } else if path.extension().is_some_and(|ending| ending == "toml") && may_be_scenario(&path)
+        {
             // As people write it, and as annotations must name it.
             let plain = path.strip_prefix(".").unwrap_or(&path);
             found.push(plain.to_string_lossy().into_owned());
         }
     }
     Ok(())
+}
+
+/// Whether Synod has written this folder. Its scenarios are copies, and may have come from anybody.
+fn has_results(path: &Path) -> bool {
+    let is_sweep = path.join(results::MANIFEST).is_file() && results::parts_of(path).is_dir();
+    path.is_dir() && (path.ends_with(RESULTS) || is_sweep)
+}
+
+/// False for a file of another tool, such as `pyproject.toml`. One with a mistake may be a scenario, and is reported.
+fn may_be_scenario(path: &Path) -> bool {
+    const KEYS: [&str; 12] = [
+        "protocol", "extends", "machine", "client", "job", "question", "scenario", "nodes",
+        "fault", "expect", "horizon", "duration",
+    ];
+    let read = || crate::base::text_file::read(path).ok()?.parse::<toml::Table>().ok();
+    path.is_file() && read().is_none_or(|root| KEYS.iter().any(|key| root.contains_key(*key)))
 }
 
 /// Runs one scenario; the results are kept in this folder, or nowhere.

@@ -3,7 +3,7 @@
 #[cfg(feature = "charts")]
 mod page;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use crate::debug::account::Account;
 use crate::output::screen::Screen;
@@ -13,20 +13,23 @@ use crate::arguments::{Format, ScenarioArgs, TraceArgs, ViewArgs};
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::key;
+use crate::base::overwrite::{self, Output};
 use crate::base::registry::program;
 use crate::base::terminal::Terminal;
+use crate::base::text_file;
 use crate::debug::export::record::{self, Page};
 use crate::debug::reproduce::{TracedRun, uncaught};
 use crate::debug::shrink::{expected_at, judged};
+use crate::load::permit::flag_for;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results;
 use crate::runs::run_file::{RunFile, text_of};
-use crate::testing::{machines, story};
+use crate::testing::{folder, machines, story};
 
 use super::honoured;
-use super::shown::{Shown, with_nodes, write};
+use super::shown::{Shown, with_nodes};
 
 /// Makes one run, and writes a line per step or keeps it in a file.
 ///
@@ -38,7 +41,7 @@ pub(crate) fn trace(
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
-    args.moved.apply()?;
+    args.stored.moved.apply()?;
     check(&args.view, format)?;
     let Chosen { scenario, point, place, seed, again } = chosen(args, terminal)?;
     if args.record.is_some() && format == Format::Json {
@@ -95,7 +98,7 @@ pub(crate) fn trace(
     }
     let shown = Shown { scenario: &scenario, point: &point, run: &run };
     if let Some(path) = &args.save {
-        return save(&shown.file(text_of(&scenario, &point, seed)?)?, path, terminal);
+        return save(&shown.file(text_of(&scenario, &point, seed)?)?, path, &point, terminal);
     }
     if wants_story {
         let mut run = run;
@@ -132,11 +135,36 @@ struct Chosen {
     again: String,
 }
 
+/// The case and the seed of the last test that failed, unless a sweep has failed since. Otherwise the last sweep.
+fn last_failure(args: &TraceArgs, terminal: &Terminal) -> Result<(String, Option<u64>), Error> {
+    let out = Path::new("results");
+    let sweep = crate::runs::last_failure::newest(out).map(|dir| dir.join(results::MANIFEST));
+    let last = folder::last(out, &sweep.unwrap_or_default());
+    let Some((case, seed)) = last.filter(|_| !has_choice(args)) else {
+        return Ok((last_sweep(args, terminal), args.seed));
+    };
+
+    // Anybody may have sent the results, with a case and its scenario among them.
+    let is_within = |(case, out): (PathBuf, PathBuf)| case.starts_with(out);
+    let is_stored = case.canonicalize().ok().zip(out.canonicalize().ok()).is_some_and(is_within);
+    let case = case.to_string_lossy().into_owned();
+    if is_stored {
+        let scenario = super::loading::open_one(&case, &args.scenario.over.edits(), false)?;
+        super::machines::admit_stored(&scenario.points, &args.stored)?;
+    }
+    Ok((case, Some(seed)))
+}
+
+/// Whether a number, a seed or a name was read off the screen of the last sweep.
+fn has_choice(args: &TraceArgs) -> bool {
+    args.number.or(args.seed).is_some() || !args.scenario.over.set.is_empty()
+}
+
 /// The last sweep with a failure, or else the last one.
 fn last_sweep(args: &TraceArgs, terminal: &Terminal) -> String {
-    // A number, a seed or a name was read off the screen of the last sweep.
-    let has_choice = args.number.or(args.seed).is_some() || !args.scenario.over.set.is_empty();
-    match crate::runs::last_failure::before_latest(Path::new("results")).filter(|_| !has_choice) {
+    match crate::runs::last_failure::before_latest(Path::new("results"))
+        .filter(|_| !has_choice(args))
+    {
         Some(folder) => {
             let folder = folder.to_string_lossy().into_owned();
             let shown = clean(&folder);
@@ -150,7 +178,8 @@ fn last_sweep(args: &TraceArgs, terminal: &Terminal) -> String {
 /// Finds the run in a scenario or in a stored sweep.
 fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
     let (ScenarioArgs { scenario: name, over, .. }, seed) = (&args.scenario, &args.seed);
-    let name = &if name.is_empty() { last_sweep(args, terminal) } else { name.clone() };
+    let (name, seed) =
+        &if name.is_empty() { last_failure(args, terminal)? } else { (name.clone(), *seed) };
     let folder = results::meant(Path::new(name));
     if !folder.join(results::MANIFEST).is_file() {
         if args.number.is_some() || name.ends_with("/latest") {
@@ -168,12 +197,13 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
     let only = rerun::selected(&over.edits(), "trace")?;
     let run = args.number.map_or_else(|| rerun::most_telling(&folder, *seed, &only), Ok)?;
     let Recorded { scenario, point, place, seed, .. } = rerun::find(&folder, run)?;
-    super::machines::admit([&point])?;
+    super::machines::admit_stored(std::slice::from_ref(&point), &args.stored)?;
     let label = crate::load::label::label(&point);
     let shown = clean(&scenario.name);
     terminal.note(format!("asked    run {run} of {shown}: seed {seed} {label}").trim_end());
     super::changed::warn(&folder, run, (&scenario, &point, seed), terminal)?;
-    let again = format!("{} trace {} --run {run}", program(), super::quoted(name));
+    let again =
+        format!("{} trace {} --run {run}{}", program(), super::quoted(name), flag_for([&point]));
     Ok(Chosen { scenario, point, place, seed, again })
 }
 
@@ -226,12 +256,19 @@ fn record(
     let mut own: Vec<String> = point.get(key::OPTIONS).unwrap_or_default();
     own.extend(scenario.title.iter().chain([&scenario.name]).cloned());
     own.extend(point.answers.iter().flat_map(|answers| answers.table().texts.clone()));
-    write(&point.names().beside(&own).shown(&record::record(&page, &sections)), file, terminal)
-        .map(|()| 0)
+    let text = point.names().beside(&own).shown(&record::record(&page, &sections));
+    let Some(file) = file else {
+        return text.lines().try_for_each(|it| terminal.exact(it)).map(|()| 0);
+    };
+    text_file::write(file, Output::Record, overwrite::sealed(&text))?;
+    if file.is_file() {
+        terminal.note(&format!("wrote    {}", file.display()));
+    }
+    Ok(0)
 }
 
 /// Keeps a run in a file, and says how large it is.
-fn save(file: &RunFile, path: &Path, terminal: &mut Terminal) -> Result<u8, Error> {
+fn save(file: &RunFile, path: &Path, point: &Point, terminal: &mut Terminal) -> Result<u8, Error> {
     let bytes = file.save(path)?;
     let (events, shown) = (file.head.events_count, path.display());
     let each = bytes as f64 / events.max(1) as f64;
@@ -239,7 +276,11 @@ fn save(file: &RunFile, path: &Path, terminal: &mut Terminal) -> Result<u8, Erro
         "{shown}  {events} events, {bytes} bytes ({each:.1} per event)  {}",
         file.head.verdict
     ))?;
-    terminal.hint(&format!("synod replay {}", super::quoted(&path.to_string_lossy())));
+    terminal.hint(&format!(
+        "synod replay {}{}",
+        super::quoted(&path.to_string_lossy()),
+        flag_for([point])
+    ));
     Ok(0)
 }
 

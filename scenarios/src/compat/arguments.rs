@@ -48,7 +48,7 @@ conversions! {
     Option<Topic> => Option<Listing>: |it| it.map(Listing::Topic);
     TraceArgs => working::TraceArgs: |it| working::TraceArgs {
         scenario: it.run.scenario.convert(), seed: it.run.seed, number: it.number, all: it.all, save: it.save.clone(),
-        record: it.record.clone(), view: it.view.convert(), moved: Default::default(),
+        record: it.record.clone(), view: it.view.convert(), stored: Default::default(),
         #[cfg(feature = "charts")] chart: None, #[cfg(feature = "charts")] requests: false,
         #[cfg(feature = "charts")] open: false, #[cfg(feature = "charts")] page: None,
     };
@@ -99,7 +99,7 @@ released! {
         #[command(flatten)] ending: EndingArgs,
         #[arg(long)] dry_run: bool,
         #[command(flatten)] keep: KeepArgs,
-    } [moved, extra]
+    } [stored, extra]
     #[derive(Default)] KeepArgs {
         #[arg(long, value_name = "FILE")] save: Option<PathBuf>,
         #[arg(long, value_name = "FILE", value_parser = working::picture)] chart (cfg(feature = "charts")): Option<PathBuf>,
@@ -189,7 +189,7 @@ released! {
         #[arg(long, value_name = "FILE", conflicts_with_all = ["run", "bisect", "from", "to", "node", "kind", "cause", "export", "out"])] diff: Option<PathBuf>,
         #[arg(long)] bisect: bool,
         #[command(flatten)] view: ViewArgs,
-    } [selection, moved]
+    } [selection, stored]
     ViewArgs {
         #[arg(long, value_name = "TIME")] from: Option<Duration>,
         #[arg(long, value_name = "TIME")] to: Option<Duration>,
@@ -208,7 +208,7 @@ released! {
         #[command(flatten)] threads: ThreadArgs,
         #[arg(long, value_name = "TEXT")] known: Option<String>,
         #[arg(short, long, value_name = "FILE")] out: Option<PathBuf>,
-    } [moved]
+    } [stored]
     FmtArgs {
         #[arg(required = true, value_name = "PATH")] paths: Vec<String>,
         #[arg(long)] check: bool,

@@ -118,12 +118,21 @@ impl<'a> Input<'a> {
     ) -> Result<Vec<Sheet>, Wrong> {
         self.must_be_text()?;
         self.at_most(MOST_LINES)?;
-        let mut sheets = Vec::new();
-        for table in markdown::tables(self.text) {
-            sheets.extend(Sheet::read(&table, self.is_whole, &is_head)?);
+        let plain = || Sheet::read(self.text, self.is_whole, &is_head);
+        // A table within a quoted cell is a text of that cell.
+        let has_table = |text: &str| markdown::tables(text).next().is_some();
+        let is_outer = |sheet: &Sheet| sheet.rows.iter().any(|(_, row)| row.iter().any(has_table));
+        let outer =
+            has_table(self.text).then(plain).and_then(|it| it.ok().flatten()).filter(is_outer);
+
+        let mut sheets = Vec::from_iter(outer);
+        if sheets.is_empty() {
+            for table in markdown::tables(self.text) {
+                sheets.extend(Sheet::read(&table, self.is_whole, &is_head)?);
+            }
         }
         if sheets.is_empty() {
-            sheets.extend(Sheet::read(self.text, self.is_whole, &is_head)?);
+            sheets.extend(plain()?);
         }
         sheets.iter().flat_map(|it| &it.left_out).for_each(|(line, what)| self.note(*line, what));
         Ok(sheets)

@@ -14,11 +14,10 @@ use sim_core::settings::Origin;
 
 use crate::base::diagnostic::{Diagnostic, draw, nearest};
 use crate::base::error::Error;
-use crate::base::overwrite::{self, LARGEST_SCENARIO};
-use crate::base::registry;
 use crate::base::sources::Sources;
+use crate::base::{overwrite, registry, text_file};
 use crate::load::variant::Variant;
-use crate::load::{mechanism, system_file};
+use crate::load::{as_written, case, mechanism, system_file};
 use crate::systems;
 
 static CATALOG: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/catalog");
@@ -28,6 +27,9 @@ pub const MAGIC: &str = "synod-trace ";
 
 /// How the name of a scenario ends that a sweep wrote with all its settings.
 pub(crate) const RESOLVED: &str = ".resolved.toml";
+
+/// The largest scenario file that is read, in bytes.
+const LARGEST_SCENARIO: u64 = 8 << 20;
 
 /// The limit on the size of such a file, which also has every point and the contents of the data files.
 const LARGEST_RESOLVED: u64 = 1 << 30;
@@ -103,8 +105,8 @@ fn data(name: &str, beside: Option<&Path>) -> Result<Found, Error> {
     let file = name.strip_prefix(ANSWERS).unwrap_or(name);
     let path = beside.map_or_else(|| PathBuf::from(file), |folder| folder.join(file));
     overwrite::note_input(&path);
-    let text = crate::base::text_file::read(&path)?;
-    Ok(Found { shown: shown(&path), stem: name.to_owned(), text, folder: None })
+    let (text, folder) = (text_file::read(&path)?, path.parent().map(Path::to_owned));
+    Ok(Found { shown: shown(&path), stem: name.to_owned(), text, folder })
 }
 
 /// Finds and reads a scenario: `-` for standard input, a file (from the folder `beside`, or else from
@@ -137,7 +139,8 @@ fn look_up(reference: &str, beside: Option<&Path>) -> Result<Option<Found>, Erro
     }
     if reference == "-" {
         let bytes = read_limited(io::stdin(), "stdin", Path::new("stdin"))?;
-        return text("stdin".into(), "stdin".into(), bytes, None).map(Some);
+        let text = as_written::file(text_of("stdin", &bytes)?);
+        return Ok(Some(Found { shown: "stdin".into(), stem: "stdin".into(), text, folder: None }));
     }
     let path = beside.map_or_else(|| PathBuf::from(reference), |folder| folder.join(reference));
     if let Some(paths) = system_file::parts(reference, beside).filter(|_| !path.is_file()) {
@@ -283,23 +286,25 @@ fn file(path: &Path) -> Result<Found, Error> {
         return Err(no_file(path, &metadata));
     }
     let stem = path.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-    let bytes = if is_table(path) {
+    let text = if is_table(path) {
         let name =
             toml::Value::from(path.file_name().unwrap_or_default().to_string_lossy().into_owned());
-        format!("protocol = \"voting\"\nworkload.answers = {name}\n").into_bytes()
+        format!("protocol = \"voting\"\nworkload.answers = {name}\n")
     } else {
-        let bytes = read_limited(file, &shown, path)?;
-        if !shown.ends_with(RESOLVED)
-            && system_file::is_one(path, &crate::base::text_file::text(&bytes))
-        {
+        let text = text_of(&shown, &read_limited(file, &shown, path)?)?;
+        if shown.ends_with(RESOLVED) {
+            text
+        } else if system_file::is_one(path, &text) {
             return server_files(&[path.to_owned()]);
-        }
-        match EXPANSION.get().filter(|_| is_question(&crate::base::text_file::text(&bytes))) {
-            Some(expand) => expand(path)?.into_bytes(),
-            None => bytes,
+        } else if let Some(expand) = EXPANSION.get().filter(|_| is_question(&text)) {
+            expand(path)?
+        } else if let Some(case) = case::Case::read(path, &text)? {
+            case.scenario_text(path)?
+        } else {
+            as_written::file(text)
         }
     };
-    text(shown, stem, bytes, Some(path.parent().unwrap_or(Path::new("")).to_owned()))
+    Ok(Found { shown, stem, text, folder: Some(path.parent().unwrap_or(Path::new("")).to_owned()) })
 }
 
 /// Returns the scenario that the saved question in a file stands for.
@@ -322,7 +327,7 @@ fn server_files(paths: &[PathBuf]) -> Result<Found, Error> {
             &shown(path),
             path,
         )?;
-        let text = crate::base::text_file::text(&bytes);
+        let text = text_file::text(&bytes, &shown(path))?;
         files.push([shown(path), text]);
     }
     Ok(Found {
@@ -344,32 +349,19 @@ fn read_limited(reader: impl Read, shown: &str, path: &Path) -> Result<Vec<u8>, 
     Ok(bytes)
 }
 
-fn text(
-    shown: String,
-    stem: String,
-    bytes: Vec<u8>,
-    folder: Option<PathBuf>,
-) -> Result<Found, Error> {
+/// The text in the bytes of a scenario.
+fn text_of(shown: &str, bytes: &[u8]) -> Result<String, Error> {
     if bytes.starts_with(MAGIC.as_bytes()) {
         let why = ["this is the trace of a run", "scenarios are TOML files"];
-        return Err(refusal(&shown, why, &format!("synod replay {shown}")));
+        return Err(refusal(shown, why, &format!("synod replay {shown}")));
     }
-    // What PowerShell writes with `>`.
-    let is_utf16 = bytes.starts_with(&[0xff, 0xfe]) || bytes.starts_with(&[0xfe, 0xff]);
-    let bytes = if is_utf16 { crate::base::text_file::text(&bytes).into_bytes() } else { bytes };
-    let text = String::from_utf8(bytes).map_err(|error| {
-        let good = error.utf8_error().valid_up_to();
-        let line = 1 + error.as_bytes()[..good].iter().filter(|byte| **byte == b'\n').count();
-        let where_to_look = format!("the first wrong byte is on line {line}");
-        refusal(&shown, ["this file is not UTF-8", &where_to_look], LIST)
-    })?;
+    let text = text_file::decoded(bytes, shown)?;
     if let Some(at) = text.find('\0') {
         let line = 1 + text[..at].matches('\n').count();
-        let where_to_look = format!("it is on line {line}");
-        return Err(refusal(&shown, ["this file contains a NUL character", &where_to_look], LIST));
+        let where_to_look = format!("it is on line {line}; save the file as UTF-8");
+        return Err(refusal(shown, ["this file contains a NUL character", &where_to_look], LIST));
     }
-    let text = text.strip_prefix('\u{feff}').map(str::to_owned).unwrap_or(text);
-    Ok(Found { shown, stem, text, folder })
+    Ok(text)
 }
 
 /// What shows the scenarios that there are.
@@ -457,19 +449,21 @@ mod tests {
 
     #[test]
     fn a_byte_order_mark_is_no_part_of_the_text() {
-        let found = text("a".into(), "a".into(), b"\xef\xbb\xbfname = 1".to_vec(), None);
-        assert_eq!(found.expect("good text").text, "name = 1");
+        let found = text_of("a", b"\xef\xbb\xbfname = 1");
+        assert_eq!(found.expect("good text"), "name = 1");
     }
 
     #[test]
     fn what_is_no_text_is_refused_with_its_line() {
-        for (bytes, says) in [(b"a\n\xff".to_vec(), "line 2"), (b"a\0b".to_vec(), "NUL")] {
-            let error = text("a".into(), "a".into(), bytes, None).expect_err("refused");
+        for (bytes, says) in
+            [(b"a\n\xff".to_vec(), "a:2: this line is not UTF-8"), (b"a\0b".to_vec(), "NUL")]
+        {
+            let error = text_of("a", &bytes).expect_err("refused");
             assert!(error.to_string().contains(says), "{error}");
             assert_eq!(error.code(), 3);
         }
-        let utf16 = text("a".into(), "a".into(), b"\xff\xfeh\0i\0".to_vec(), None).expect("a text");
-        assert_eq!(utf16.text, "hi");
+        let utf16 = text_of("a", b"\xff\xfeh\0i\0").expect("a text");
+        assert_eq!(utf16, "hi");
         let endless = read_limited(io::repeat(b' '), "x", Path::new("x")).expect_err("too much");
         assert_eq!(endless.code(), 3);
     }

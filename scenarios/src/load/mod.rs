@@ -4,6 +4,7 @@ pub(crate) mod machines;
 pub(crate) mod program;
 pub(crate) mod moved;
 pub(crate) mod system_file;
+pub(crate) mod as_written;
 pub mod catalog;
 pub mod data;
 pub(crate) mod defaults;
@@ -52,6 +53,8 @@ pub(crate) mod haste;
 pub(crate) mod unmet;
 mod units;
 pub mod scenario;
+pub(crate) mod case;
+pub(crate) mod permit;
 #[cfg(feature = "command-line")]
 pub(crate) mod written;
 pub(crate) mod arguments;

@@ -32,6 +32,7 @@ use crate::load::curve;
 use crate::load::defaults::has_current_rules;
 use crate::load::derived::Timing;
 use crate::load::draft::example::{ADAPT, TEMPLATE};
+use crate::load::draft::file::FORMAT_KEY;
 use crate::load::draft::scenario::{Context, apply_edit, prepare};
 use crate::load::dropped::Dropped;
 use crate::load::exclude;
@@ -50,7 +51,7 @@ use points::{Grid, Points};
 use sections::{draws, per_year, protocol_axis, sweep, unknown_keys};
 use spelling::Spelling;
 #[cfg(feature = "command-line")]
-pub(crate) use text::as_if_in;
+pub(crate) use text::{as_if_in, unwritten};
 pub use text::{known, of_text};
 
 /// What the command line lays over the files.
@@ -538,6 +539,7 @@ fn read(
     let mut notes =
         Vec::from_iter(files.iter().filter_map(|it| system_file::note(&it.shown, &it.text)));
     notes.extend(chain.notes);
+    notes.extend(crate::load::case::notes(&shown, &root));
     if !excluded.is_empty() {
         let out = (excluded.len(), grid::count(&axes));
         notes.push(exclude::summary(&exclusions, &counts, out, sources));
@@ -669,7 +671,9 @@ pub fn alone(scenario: &Scenario, point: &Point, seeds: &str) -> Json {
     root
 }
 
-/// A document as text; `root` is a table.
+/// A document as text, with its format; `root` is a table.
 pub fn written(root: &Json) -> String {
-    toml::to_string_pretty(root).unwrap_or_else(|error| format!("# cannot be written: {error}\n"))
+    let mut root = root.clone();
+    root[FORMAT_KEY] = json!(crate::base::text_file::FORMAT);
+    toml::to_string_pretty(&root).unwrap_or_else(|error| format!("# cannot be written: {error}\n"))
 }

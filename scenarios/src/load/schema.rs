@@ -414,6 +414,11 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
         "description": "The agents: their names, a table for each, or a file with [[agent]] tables.",
         "anyOf": [{ "type": "string" }, { "type": "array", "items": { "anyOf": [{ "type": "string" }, agent] } }],
     });
+    keys["format"] = json!({
+        "description": "Format of a file that Synod has written. A release refuses a newer one.",
+        "type": "integer",
+        "minimum": 1,
+    });
     keys["found"] = json!({
         "type": "object",
         "description": "Written by a search: the scenario, the failure and the settings that this case was saved for. It does not change the run.",
@@ -527,6 +532,7 @@ mod tests {
         keys.sort();
         let mut read: Vec<&str> = crate::systems::scenario_keys()
             .chain(SHORT.into_iter().chain(SHORT_IN_FILES).map(|it| it.0))
+            .chain([crate::load::draft::file::FORMAT_KEY])
             .collect();
         read.sort_unstable();
         assert_eq!(keys, read);

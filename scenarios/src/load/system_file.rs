@@ -10,7 +10,6 @@ use sim_core::settings::{Origin, Settings, Value};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{splice, text_of};
 use crate::base::numbers::and;
-use crate::base::overwrite;
 use crate::base::sources::Sources;
 use crate::base::values::{inline, plain, set, settings_at};
 use crate::formats::configuration::{self, Node};
@@ -32,12 +31,25 @@ const NOTE: &str = "# read as ";
 
 /// Whether a file is a server's, by its content. One with a server's ending is too, so that its errors are not about TOML.
 pub(crate) fn is_one(path: &Path, text: &str) -> bool {
-    if path.extension().is_some_and(|it| it == "toml") || overwrite::is_scenario(text) {
+    if path.extension().is_some_and(|it| it == "toml") || is_scenario(text) {
         return false;
     }
     let name = [path.to_string_lossy().into_owned()];
-    overwrite::has_server_ending(path)
+    has_server_ending(path)
         || documents(0, &name[0], text).is_ok_and(|all| !reading::read(&name, &all).is_empty())
+}
+
+/// Whether a file has the ending of a server's configuration, or of a template of one.
+pub(crate) fn has_server_ending(path: &Path) -> bool {
+    const ENDINGS: [&str; 10] =
+        ["yml", "yaml", "properties", "conf", "env", "j2", "tpl", "tmpl", "template", "erb"];
+    ENDINGS.iter().any(|known| path.extension().is_some_and(|it| it.eq_ignore_ascii_case(known)))
+}
+
+/// Whether a text is a scenario, which may have any ending.
+pub(crate) fn is_scenario(text: &str) -> bool {
+    text.parse::<toml::Table>()
+        .is_ok_and(|root| root.contains_key("protocol") || root.contains_key("extends"))
 }
 
 fn documents(

@@ -107,7 +107,7 @@ impl Brief {
     pub(crate) fn write(&self, dir: &Path) -> Result<(), Error> {
         let text =
             serde_json::to_string(self).map_err(|error| Error::Internal(error.to_string()))?;
-        crate::base::text_file::write(&dir.join(FILE), text)
+        crate::base::text_file::store(&dir.join(FILE), text)
     }
 
     /// The brief of a folder; `None` if a release wrote it that had none.

@@ -67,9 +67,15 @@ pub(crate) fn of_cluster(point: &Point, memory: Option<Memory>) -> Option<String
     ))
 }
 
+/// The arguments of this process, without their secrets.
+pub(crate) fn typed_words() -> Vec<String> {
+    let words = crate::load::as_written::command_line();
+    words.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect()
+}
+
 /// The arguments of this process, for a command that repeats it. That cannot save the same file again.
 pub(crate) fn arguments() -> Vec<String> {
-    let mut typed = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+    let mut typed = typed_words().into_iter();
     let mut words = Vec::new();
     while let Some(word) = typed.next() {
         if word == "--save" {

@@ -122,7 +122,7 @@ pub(crate) fn save(file: &Path, picture: &Picture) -> Result<(), Error> {
     let bytes = match file.extension().unwrap_or_default().to_str() {
         Some("pdf") => reports::plot::pdf(&picture.svg).map_err(Error::Internal)?,
         Some("png") => reports::plot::png(&picture.svg).map_err(Error::Internal)?,
-        _ => picture.svg.clone().into_bytes(),
+        _ => crate::base::overwrite::sealed(&picture.svg).into_bytes(),
     };
-    crate::base::text_file::write(file, bytes)
+    crate::base::text_file::write(file, crate::base::overwrite::Output::Picture, bytes)
 }

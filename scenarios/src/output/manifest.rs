@@ -252,6 +252,7 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
     }
     json!({
         "schema": SCHEMA,
+        "format": crate::base::text_file::FORMAT,
         "engine": ENGINE,
         "engines": engines,
         "id": ending.recipe.id,
@@ -275,7 +276,7 @@ fn head(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
             "arch": std::env::consts::ARCH,
             "jobs": jobs,
             // The program's own path says something of the machine and nothing of the sweep.
-            "argv": std::env::args().skip(1).collect::<Vec<_>>(),
+            "argv": super::estimate::typed_words(),
         },
     })
 }

@@ -45,9 +45,15 @@ pub(crate) fn table(rows: &[Vec<String>]) -> String {
 
 /// A command, in a fence that is longer than any in it.
 pub(crate) fn command(command: &str) -> String {
-    let longest = command.split(|letter| letter != '`').map(str::len).max().unwrap_or(0);
+    fenced("sh", command)
+}
+
+/// The same for lines in any language.
+pub(crate) fn fenced(language: &str, text: &str) -> String {
+    let longest = text.split(|letter| letter != '`').map(str::len).max().unwrap_or(0);
     let fence = "`".repeat((longest + 1).max(3));
-    format!("{fence}sh\n{command}\n{fence}")
+    let lines = Vec::from_iter(text.lines().map(|line| clean(&line.replace('\t', "    "))));
+    format!("{fence}{language}\n{}\n{fence}", lines.join("\n"))
 }
 
 #[cfg(test)]

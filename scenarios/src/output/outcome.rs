@@ -125,6 +125,9 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
         Fact::Violation { property: "no panic", extent } => {
             format!("A program failed{}", spread(extent, labels))
         }
+        Fact::Violation { property: "never", extent } => {
+            format!("A program printed a line that `never` forbids{}", spread(extent, labels))
+        }
         Fact::Violation { property, extent } => {
             format!("The property {property} was violated{}", spread(extent, labels))
         }

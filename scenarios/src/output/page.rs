@@ -236,7 +236,7 @@ impl Report<'_> {
             page.sentence("", &self.method(manifest, made, &seeds));
         });
         let path = dir.join(REPORT);
-        crate::base::text_file::write(&path, page.finish())?;
+        crate::base::text_file::store(&path, page.finish())?;
         Ok(path)
     }
 

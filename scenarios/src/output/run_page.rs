@@ -14,6 +14,7 @@ use crate::debug::account::Account;
 use crate::debug::account::label::with_plain_sets;
 use crate::debug::export::space_time::{MOST_STEPS, Run};
 use crate::debug::reproduce::Explained;
+use crate::load::permit;
 use crate::load::point::Point;
 
 /// So few requests show no pattern, and the diagram has each of them.
@@ -54,6 +55,10 @@ pub(crate) fn html(
     page.command(command);
     page.fold("The scenario as a file", |page| {
         let (program, seed) = (registry::program(), outcome.seed);
+        if permit::has_commands(point) {
+            page.sentence("", "The variables and the files of the programs are left out.");
+            return page.file(&permit::without_surroundings(scenario));
+        }
         page.sentence(
             "",
             &format!("Save this as run.toml, and run: {program} trace run.toml --seed {seed}"),

@@ -298,7 +298,11 @@ impl Suite {
         Self {
             name: scenario.name.clone(),
             shown: scenario.shown.clone(),
-            text: scenario.files[0].text.clone(),
+            // A report for CI does not copy the variables and the files of programs.
+            text: match tried.plan.points.iter().any(crate::load::permit::has_commands) {
+                true => String::new(),
+                false => scenario.files[0].text.clone(),
+            },
             points: tried.plan.points.len(),
             seeds: tried.plan.seeds.to_string(),
             runs: tried.folds.iter().map(|aggregate| aggregate.runs).sum(),

@@ -136,7 +136,8 @@ impl Viewer<'_> {
             .find(|at| self.plan.seeds.get(*at) == chosen.seed)
             .unwrap_or(0);
         let run = at * self.plan.points.len() as u64 + chosen.point as u64;
-        let command = format!("{} trace . --run {run}", crate::base::registry::program());
+        let allow = crate::load::permit::flag_for([point]);
+        let command = format!("{} trace . --run {run}{allow}", crate::base::registry::program());
         let name = format!("{} ({})", chosen.name, Labels::of(&self.plan.points).get(chosen.point));
         let mut note = format!("In the folder of this page: {command}");
         if self.has_changed(run, point, chosen.seed)? {

@@ -27,7 +27,11 @@ pub(crate) fn before_latest(out: &Path) -> Option<PathBuf> {
     if has_failure(&out.join("latest")) {
         return None;
     }
+    newest(out)
+}
 
+/// The same, even if it is that one.
+pub(crate) fn newest(out: &Path) -> Option<PathBuf> {
     let mut sweeps = Vec::new();
     for entry in fs::read_dir(out).ok()?.flatten() {
         // `latest` is a link, and the folder behind it is listed anyway.

@@ -1,16 +1,30 @@
-//! Removes what an earlier sweep has left in a folder, so that the folder describes one sweep.
+//! Decides whether a sweep may take over the folder of an earlier one, and removes what would then be outdated.
 //!
-//! Sweeps that differ only in their seeds or limits share a folder. Their runs stay in its parts, from which every
-//! file that is removed here can be made again.
+//! A sweep with more seeds or other limits continues in the same folder, if it makes again all that it removes there.
 
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use crate::base::error::Error;
-use crate::base::overwrite::TABLES;
+use crate::base::seeds::Seeds;
 use crate::runs::plan_file::{self, PlanFile};
-use crate::runs::results::Folder;
+use crate::runs::results::{self, Folder};
+
+/// The tables of a sweep, whose rows depend on the seeds.
+const TABLES: [&str; 11] = [
+    "decisions.csv",
+    "failures.csv",
+    "faults.csv",
+    "hist.csv",
+    "latency-over-time.csv",
+    "plan.csv",
+    "runs.csv",
+    "series.csv",
+    "service.csv",
+    "throughput.csv",
+    "timeline.csv",
+];
 
 /// What is made from the tables, and only by some commands.
 const REPORTS: [&str; 3] = ["brief.json", "points.csv", "report.html"];
@@ -22,6 +36,47 @@ const OF_FIGURES: [&str; 2] = ["fig-", "contact-"];
 /// The folder of the traces that `failures.csv` lists, and the times of the runs. `test` writes neither.
 const FAILURES: &str = "failures";
 const TIMING: &str = "timing.csv";
+
+/// How much a sweep writes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Writes {
+    /// Only its runs, as a shard does.
+    Parts,
+    Tables,
+    Figures,
+}
+
+/// The id of the folder in which this sweep loses nothing, and the first id without a folder.
+pub(crate) fn folder_for(out: &Path, name: &str, recipe: &PlanFile, writes: Writes) -> [String; 2] {
+    let mut ids = results::ids(out, name, &recipe.id);
+    let free = ids.pop().expect("the last has no folder");
+    let dir = |id: &String| out.join(name).join(id);
+    ids.retain(|id| loses_nothing(&dir(id), recipe, writes));
+
+    // Of those with most seeds, the newest. One without a manifest is being begun by another shard.
+    let stored = |id: &String| stored_seeds(&dir(id)).map_or(u64::MAX, |seeds| seeds.len());
+    [ids.into_iter().max_by_key(stored).unwrap_or_else(|| free.clone()), free]
+}
+
+fn stored_seeds(dir: &Path) -> Option<Seeds> {
+    plan_file::manifest(dir).ok()??["recipe"]["seeds"].as_str()?.parse().ok()
+}
+
+fn loses_nothing(dir: &Path, recipe: &PlanFile, writes: Writes) -> bool {
+    let Some(stored) = stored_seeds(dir).filter(|_| dir.join("runs.csv").exists()) else {
+        return true;
+    };
+    let is_continued =
+        stored.series() == recipe.seeds.series() && stored.len() <= recipe.seeds.len();
+
+    // A sweep draws no PDF: somebody has asked for that.
+    let is_lost = |path: &PathBuf| match path.extension().unwrap_or_default().to_str() {
+        Some("pdf") => true,
+        Some("html" | "svg" | "png") => writes != Writes::Figures && path.exists(),
+        _ => false,
+    };
+    is_continued && !find(dir, recipe, writes == Writes::Parts).iter().any(is_lost)
+}
 
 /// Call it before the manifest of `recipe` replaces the earlier one. Returns the errors of what could not be removed,
 /// which are no reason to make no runs.

@@ -20,6 +20,7 @@ use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::load::catalog::{Found, stored_name};
 use crate::load::defaults::DEFAULTS;
+use crate::load::draft::file::unknown_format;
 use crate::load::moved;
 use crate::load::scenario::{self, Overrides, Recorded, Scenario};
 use crate::runs::plan::Plan;
@@ -102,6 +103,7 @@ impl PlanFile {
     /// # Errors
     /// When this build cannot read its scenarios.
     pub fn plan(&self, seeds: Option<Seeds>) -> Result<Plan, Error> {
+        crate::load::permit::distrust();
         let colours = Terminal::colours_errors();
         let scenarios =
             scenario::restore(&self.scenarios, &self.overrides, colours).map_err(|error| {
@@ -282,6 +284,9 @@ pub(super) fn manifest(dir: &Path) -> Result<Option<Json>, Error> {
     let manifest: Json = serde_json::from_str(&text)
         .map_err(|error| foreign(dir, &format!("{MANIFEST} is invalid: {error}")))?;
     let schema = manifest["schema"].as_str().unwrap_or("unknown");
+    if let Some(reason) = manifest["format"].as_i64().and_then(unknown_format) {
+        return Err(foreign(dir, &reason));
+    }
     if schema == SCHEMA {
         return Ok(Some(manifest));
     }

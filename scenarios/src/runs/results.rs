@@ -64,10 +64,21 @@ pub fn id(plan: &Plan) -> String {
 /// The id of the newest folder of an experiment, and the one after it. Where a build made other runs of
 /// it than the one before, its folder stands beside the other's: `ID`, `ID-2`, `ID-3`.
 pub fn newest(out: &Path, name: &str, id: &str) -> [String; 2] {
-    let at = |place: u64| if place == 1 { id.to_owned() } else { format!("{id}-{place}") };
-    let is_there = |place: &u64| out.join(name).join(at(*place)).exists();
-    let last = (1..).take_while(is_there).last().unwrap_or(1);
-    [at(last), at(last + 1)]
+    let mut ids = ids(out, name, id);
+    let free = ids.pop().expect("the last has no folder");
+    match ids.pop() {
+        Some(newest) => [newest, free],
+        None => [free, format!("{id}-2")],
+    }
+}
+
+/// The ids of all those folders, and then the first that has none.
+pub(crate) fn ids(out: &Path, name: &str, id: &str) -> Vec<String> {
+    let mut ids = vec![id.to_owned()];
+    while ids.last().is_some_and(|last| out.join(name).join(last).exists()) {
+        ids.push(format!("{id}-{}", ids.len() + 1));
+    }
+    ids
 }
 
 /// The folders of all sweeps of an experiment, in the order of their names.

@@ -28,6 +28,7 @@ use sim_core::trace::{EventKind, Trace};
 
 pub(crate) use self::chain::Chain;
 use crate::base::error::Error;
+use crate::base::overwrite::Output;
 use crate::load::moved;
 use crate::load::point::Point;
 use crate::load::scenario::{self, Scenario, resolved_point};
@@ -300,7 +301,12 @@ impl RunFile {
             let next = "shorten the run: --set horizon=10s, or --set limits.events=1000000";
             return Err(Error::usage(message, next));
         }
-        crate::base::text_file::write(path, &bytes)?;
+        // A command that is repeated gives the same bytes, and then nothing is replaced.
+        let has_size =
+            fs::metadata(path).is_ok_and(|it| it.is_file() && it.len() == bytes.len() as u64);
+        if !has_size || !fs::read(path).is_ok_and(|old| old == bytes) {
+            crate::base::text_file::write(path, Output::Saved, &bytes)?;
+        }
         Ok(bytes.len())
     }
 
@@ -323,6 +329,7 @@ impl RunFile {
             return Err(damaged("this file is larger than 64 MiB, the maximum size of a trace"));
         }
         let mut file = Self::from_bytes(&bytes).map_err(|flaw| flaw.of(path))?;
+        crate::load::permit::distrust();
         file.head.text = moved::opened_from(path, &file.head.text);
         Ok(file)
     }

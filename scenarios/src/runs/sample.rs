@@ -140,8 +140,7 @@ impl<'a> Sample<'a> {
             return Ok(());
         }
         // A command that only opens stored results executes no program.
-        let simulation = &self.plan.points[self.plan.locate(run).0].simulation;
-        if simulation.programs().is_some() && !simulation.is_repeatable() {
+        if crate::load::permit::is_withheld(&self.plan.points[self.plan.locate(run).0]) {
             return Ok(());
         }
         let failed = !matches!(verdict, Some(Verdict::Pass | Verdict::Inconclusive));
@@ -162,6 +161,10 @@ impl<'a> Sample<'a> {
             self.chosen.extend(groups.into_iter().map(|group| ((group, failed), stored.clone())));
         }
         Ok(())
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.chosen.is_empty()
     }
 
     /// Makes the runs of these builds again, on so many threads. Returns how many there were.

@@ -44,6 +44,6 @@ impl StoredPeaks {
     pub(crate) fn write(&self, peaks: &BTreeMap<String, Search>) -> Result<(), Error> {
         let folder = self.0.parent().expect("the file is in a folder");
         fs::create_dir_all(folder).map_err(Error::io("create", folder))?;
-        text_file::write(&self.0, json!(peaks).to_string())
+        text_file::store(&self.0, json!(peaks).to_string())
     }
 }

@@ -1,36 +1,38 @@
 //! The search of `synod test` for a file of machines, and what it tells.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::io::Write as _;
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use serde_json::json;
 use sim_core::machine::{Evidence, Programs};
 use sim_core::outcome::Verdict;
 
+use super::folder::{self, FailureFolder};
 use super::story::{self, Style};
 use super::{Counterexample, Found, Task, run_on, summary, words};
 use crate::base::diagnostic::{clean, quoted};
+use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::registry::program;
 use crate::base::seeds::Seeds;
 use crate::base::stopwatch::Stopwatch;
+use crate::base::text_file;
 use crate::debug::policy::Policy;
 use crate::findings::evaluate::{Answer, verdict_code, worst};
 use crate::findings::status::Status;
+use crate::load::case::{self, KEPT};
 use crate::load::draft::provenance::Provenance;
 use crate::load::machines::incidents;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
+use crate::output::screen::typed;
 use crate::output::suite::{Case, Suite};
 use crate::runs::plan::Plan;
 
-/// The ending of the folder that has the kept cases of a file.
-pub(crate) const KEPT: &str = "synod";
-
 const RUNS: u64 = 100;
 
-/// It marks the folder of a failure, which the next failure replaces.
 const STORY: &str = "story.txt";
 
 const CAUSES: &str = "A program differs between runs if a real file or folder that it reads has changed, if it uses the \
@@ -40,6 +42,8 @@ processor's entropy (`rdrand`), or if it counts the rounds of a loop that waits 
 pub(crate) struct Options<'a> {
     /// The numbers of the cases, in place of those of the file.
     pub(crate) seeds: Option<&'a Seeds>,
+    /// What it has laid over the file.
+    pub(crate) edits: &'a Edits,
     pub(crate) is_quick: bool,
     pub(crate) is_quiet: bool,
     /// Where the folder of a failure goes.
@@ -53,15 +57,32 @@ pub(crate) struct Searched {
     /// The same for people.
     pub(crate) text: String,
     pub(crate) warnings: Vec<String>,
+    /// The run that fails, and the folder that waits for its evidence.
+    failure: Option<(Counterexample, FailureFolder)>,
+}
+
+impl Searched {
+    /// Writes the folder of its failure. That is left until the verdict has been told, which must not depend on a disk.
+    pub(crate) fn write_folder(&mut self) -> Result<(), Error> {
+        let Some((Counterexample { point, outcome, .. }, folder)) = self.failure.take() else {
+            return Ok(());
+        };
+        folder.fill(|dir| {
+            let style = Style { is_whole: true, ..style(&point, "") };
+            let (again, trace) = point.simulation.trace(outcome.seed);
+            let parts = story::of_run(&again, &trace.steps, point.simulation.setup().nodes, &style);
+            text_file::store(&dir.join(STORY), parts.join("\n\n") + "\n")?;
+            programs(&point).export(outcome.seed, dir).map_err(Error::io("write", dir))
+        })
+    }
 }
 
 /// Whether `test` searches this scenario. A case that a search or a sweep has saved is only run.
 pub(crate) fn is_searched(plan: &Plan) -> bool {
-    let (text, point) = (&plan.scenarios[0].files[0].text, &plan.points[0]);
-    let is_saved = text.lines().any(|line| line.starts_with("# Shrunk from "));
+    let point = &plan.points[0];
     let is_fresh =
         point.derived.provenance == Provenance::Fresh && point.document().get("found").is_none();
-    point.simulation.programs().is_some() && is_fresh && !is_saved
+    point.simulation.programs().is_some() && is_fresh
 }
 
 fn programs(point: &Point) -> &dyn Programs {
@@ -101,7 +122,7 @@ fn task(
         ));
     }
     if !options.is_quiet {
-        task.announce = |line| eprintln!("{line}");
+        task.announce = |line| _ = writeln!(std::io::stderr(), "{line}");
     }
     (task.first_seed, task.runs) = match options.seeds {
         Some(seeds) if (0..seeds.len()).any(|at| seeds.get(at) != seeds.get(0) + at) => {
@@ -144,7 +165,8 @@ pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searc
     let watch = Stopwatch::start();
     let invalid =
         |text: String| Error::Invalid(format!("error: {}: {text}", clean(&scenario.shown)));
-    let (found, evidence) = run_on(scenario, kinds, &task, options.interrupted).map_err(invalid)?;
+    let (found, evidence) =
+        run_on((scenario, options.edits), kinds, &task, options.interrupted).map_err(invalid)?;
 
     // A limit of the real machine is no finding, since it would not repeat.
     for point in &scenario.points {
@@ -159,13 +181,19 @@ pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searc
         suite: suite(scenario, &task, &found),
         text: String::new(),
         warnings: found.notes.clone(),
+        failure: None,
     };
     if found.counterexample.is_some() || found.difference.is_some() {
-        tell_failure(&mut searched, scenario, &found, options)?;
+        tell_failure(&mut searched, scenario, found, options);
     } else {
         let draws_faults = task.faults.as_ref().is_none_or(|faults| !faults.is_empty());
         let is_interrupted = options.interrupted.load(Relaxed);
         tell_pass(&mut searched, scenario, (&found, &evidence), [draws_faults, is_interrupted]);
+        if searched.suite.code == 0 {
+            searched
+                .warnings
+                .extend(folder::remove(options.out, scenario).err().map(|it| it.to_string()));
+        }
     }
     searched.suite.seconds = watch.seconds();
     Ok(searched)
@@ -175,7 +203,7 @@ fn suite(scenario: &Scenario, task: &Task, found: &Found) -> Suite {
     Suite {
         name: scenario.name.clone(),
         shown: scenario.shown.clone(),
-        text: scenario.files[0].text.clone(),
+        text: String::new(),
         points: scenario.points.len(),
         seeds: Seeds::Range(task.first_seed, task.first_seed.saturating_add(task.runs)).to_string(),
         runs: found.runs,
@@ -192,20 +220,48 @@ fn case(claim: &str, answer: Answer, found: String) -> Case {
     Case { claim, point, answer, found, place: None, seeds: Vec::new(), witness: None, repro: None }
 }
 
-fn tell_failure(
-    searched: &mut Searched,
-    scenario: &Scenario,
-    found: &Found,
-    options: &Options<'_>,
-) -> Result<(), Error> {
-    let folder = options.out.join(crate::runs::results::slug(&scenario.name)).join("failure");
-    let trace = |file: &Path| format!("{} trace {}", program(), quoted(&file.to_string_lossy()));
-    let next = |file: &Path| format!("folder  {}\nnext    {}", folder.display(), trace(file));
+/// The command that shows the run of a kept case as this test has made it.
+fn trace_command(file: &Path, seed: u64, edits: &Edits) -> String {
+    let mut words = vec![format!("{} trace {}", program(), quoted(&file.to_string_lossy()))];
+    if let Ok(Some(case)) = text_file::read(file).and_then(|text| case::Case::read(file, &text)) {
+        let first =
+            case.seeds.parse::<Seeds>().ok().filter(|it| !it.is_empty()).map(|it| it.get(0));
+        words.extend((first != Some(seed)).then(|| format!("--seed {seed}")));
+        if !case.has_words_of(edits) {
+            // The case has its own faults.
+            let is_setting = |edit: &&Edit| edit.path().starts_with("protocol.");
+            words.push(typed(
+                std::iter::empty(),
+                &Edits::of(edits.set.iter().filter(is_setting).cloned()),
+            ));
+        }
+    }
+    words.join(" ").trim_end().to_owned()
+}
+
+fn tell_failure(searched: &mut Searched, scenario: &Scenario, found: Found, options: &Options<'_>) {
+    let seed = found.counterexample.as_ref().map_or(0, |case| case.outcome.seed);
+    let kept = found.counterexample.as_ref().map(|case| case.file.as_deref().ok());
+    let claimed = kept.map(|case| FailureFolder::claim(options.out, scenario, case, seed));
+    let (of_folder, whole) = match &claimed {
+        Some(Ok(folder)) => (
+            format!("folder  {}", folder.dir.display()),
+            folder.dir.join(STORY).display().to_string(),
+        ),
+        Some(Err(error)) => (format!("no folder: {error}"), "-o DIR".to_owned()),
+        None => Default::default(),
+    };
+
+    let trace = |file: &Path| trace_command(file, seed, options.edits);
+    let next = |file: &Path| format!("{of_folder}\nnext    {}", trace(file));
     let diagnose = |case: &Counterexample, _| programs(&case.point).diagnose(case.outcome.seed);
-    let mut style = style(&scenario.points[0], &folder.join(STORY).to_string_lossy());
+    let mut style = style(&scenario.points[0], &whole);
     (style.next, style.diagnose) = (&next, &diagnose);
 
-    let mut text = story::failure(found, &style).expect("something has failed");
+    let mut text = story::failure(&found, &style).expect("something has failed");
+    if kept == Some(None) {
+        text += &format!("\n{of_folder}");
+    }
     for (file, digests) in &found.files {
         let is_changed = |(name, then): &(&String, &String)| {
             programs(&scenario.points[0]).digest(name).as_ref() != Some(then)
@@ -225,9 +281,7 @@ fn tell_failure(
     let mut failed = case("runs repeat", Answer::Holds, "two runs of one seed differ".to_owned());
     let mut codes =
         Vec::from_iter(found.difference.as_ref().map(|_| verdict_code(Verdict::Nondeterministic)));
-    if let Some(Counterexample { point, outcome, file, .. }) = &found.counterexample {
-        style.is_whole = true;
-        write_folder(&folder, point, outcome.seed, &style)?;
+    if let Some(Counterexample { outcome, file, .. }) = &found.counterexample {
         codes.push(verdict_code(outcome.verdict));
         failed.claim = outcome
             .breaches
@@ -243,26 +297,7 @@ fn tell_failure(
     (failed.answer, failed.witness) = (Answer::Broken(searched.suite.code), Some(text.clone()));
     searched.suite.cases.push(failed);
     searched.text = format!("FAIL {}: {text}", clean(&scenario.name));
-    Ok(())
-}
-
-/// Writes the whole story of a run, its history, and the log and the disk of each machine.
-pub(crate) fn write_folder(
-    folder: &Path,
-    point: &Point,
-    seed: u64,
-    style: &Style<'_>,
-) -> Result<(), Error> {
-    let story: PathBuf = folder.join(STORY);
-    if story.is_file() {
-        fs::remove_dir_all(folder).map_err(Error::io("replace", folder))?;
-    }
-    fs::create_dir_all(folder).map_err(Error::io("create", folder))?;
-
-    let (outcome, trace) = point.simulation.trace(seed);
-    let parts = story::of_run(&outcome, &trace.steps, point.simulation.setup().nodes, style);
-    fs::write(&story, parts.join("\n\n") + "\n").map_err(Error::io("write", &story))?;
-    programs(point).export(seed, folder).map_err(Error::io("write", folder))
+    searched.failure = found.counterexample.zip(claimed.and_then(Result::ok));
 }
 
 fn tell_pass(

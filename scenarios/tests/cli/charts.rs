@@ -219,14 +219,15 @@ fn chart_is_chosen_by_its_name() {
     let desk = Desk::new("charts_by_name").verbatim();
     desk.says("raft partition=leader for=2s seeds=0..3 --chart availability.svg", 0, "");
     let usual = desk.text("results/latest/figures/fig-availability-p0.svg");
-    assert!(desk.text("availability.svg") == usual);
+    assert!(desk.text("availability.svg").starts_with(&usual));
 
     if !is_whole_range() {
         return;
     }
     desk.says("report results/latest --chart latency-cdf.svg", 0, "latency-cdf.svg");
     assert!(
-        desk.text("latency-cdf.svg") == desk.text("results/latest/figures/fig-latency-cdf.svg")
+        desk.text("latency-cdf.svg")
+            .starts_with(&desk.text("results/latest/figures/fig-latency-cdf.svg"))
     );
     desk.says("report results/latest --chart election-downtime", 0, "fig-election-downtime.svg");
 

@@ -226,7 +226,12 @@ fn a_full_disk_leaves_the_old_file_and_no_cut_one() {
         "trace log.toml --save",
         "shrink log.toml --tries 1 -o",
     ] {
-        desk.put("kept", "old");
+        // Only an earlier output is replaced, and no trace is.
+        desk.put("kept", "");
+        if !line.ends_with("--save") {
+            desk.synod(&Vec::from_iter(line.split(' ').chain(["kept"])));
+        }
+        let old = desk.text("kept");
         let script = format!("trap '' XFSZ; ulimit -f 0; exec \"$0\" {line} kept");
         let mut shell = std::process::Command::new("sh");
         let said = shell
@@ -238,7 +243,7 @@ fn a_full_disk_leaves_the_old_file_and_no_cut_one() {
             String::from_utf8_lossy(&said.stderr).contains("cannot write kept"),
             "{line}: {said:?}"
         );
-        assert_eq!((desk.text("kept").as_str(), files(&desk.path("")).len()), ("old", 2), "{line}");
+        assert_eq!((desk.text("kept").as_str(), files(&desk.path("")).len()), (&*old, 2), "{line}");
     }
 }
 

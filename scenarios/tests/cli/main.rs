@@ -88,6 +88,7 @@ mod repeating;
 mod replay;
 mod report;
 mod round_trip;
+mod safe_keeping;
 mod schema;
 mod screens;
 mod service;

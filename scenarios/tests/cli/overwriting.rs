@@ -145,7 +145,11 @@ fn no_output_replaces_the_data_of_a_sweep() {
         files.sort();
         for file in sample(2, files) {
             let before = desk.text(&file);
-            desk.says(&format!("trace {out}/latest --export text -o {file}"), 2, "stored sweep");
+            desk.says(
+                &format!("trace {out}/latest --export text -o {file}"),
+                2,
+                "is not overwritten",
+            );
             assert_eq!(desk.text(&file), before);
         }
     }

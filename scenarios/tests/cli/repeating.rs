@@ -22,19 +22,19 @@ fn a_folder_describes_one_sweep() {
     desk.says("vote.toml --seeds 0..3 --no-figures", 0, "PASS");
     assert_eq!(rows(&desk.text("results/latest/runs.csv")).len(), 3);
     assert!(DRAWN.iter().all(|file| !has(&desk, file)));
-    assert!(!has(&desk, "figures/narrow/fig-verdicts.svg") && has(&desk, "figures/notes.txt"));
 
-    // No run is lost.
-    desk.says("vote.toml --seeds 0..6 --no-figures", 0, "6 of 6 runs were already stored");
+    // More seeds continue the first sweep.
+    desk.says("vote.toml --seeds 0..8", 0, "6 of 8 runs were already stored");
+    assert!(DRAWN.iter().all(|file| has(&desk, file)) && has(&desk, "figures/notes.txt"));
 }
 
 #[test]
-fn other_limits_outdate_the_page() {
+fn other_limits_never_stand_beside_an_earlier_page() {
     let desk = Desk::with_vote("other-limits");
     desk.says("vote.toml --seeds 0..3", 0, "PASS");
     desk.put("results/latest/report.html", "PASS");
     desk.says("vote.toml --seeds 0..3 latency<1ms", 12, "FAIL");
-    assert_eq!(std::fs::read_dir(desk.path("results/vote")).unwrap().count(), 1);
+    assert_eq!(std::fs::read_dir(desk.path("results/vote")).unwrap().count(), 2);
     assert!(!has(&desk, "report.html"));
 }
 

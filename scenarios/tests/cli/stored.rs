@@ -97,6 +97,7 @@ fn change(desk: &Desk, from: &str, to: &str, change: impl FnOnce(&mut RunFile)) 
     let mut capsule = RunFile::load(&desk.path(from)).expect("a trace");
     capsule.head.engine = OTHER.into();
     change(&mut capsule);
+    _ = fs::remove_file(desk.path(to));
     capsule.save(&desk.path(to)).expect("a file");
 }
 

@@ -142,6 +142,6 @@ pub(super) fn write(
         command: &words.join(" "),
     };
     let path = dir.join(crate::output::page::REPORT);
-    crate::base::text_file::write(&path, page.html()?)?;
+    crate::base::text_file::write(&path, crate::base::overwrite::Output::Page, page.html()?)?;
     Ok(path)
 }

@@ -274,7 +274,9 @@ mod tests {
         let scenario = of_text("bug", "protocol = { kind = 'voting', mutant = 'N01' }").unwrap();
         let failing = |events, is_up| {
             let (corpus, budget) = (Corpus::exclusive(&folder), Budget::Events(events));
-            let request = Request { scenario: &scenario, corpus, first: 0, budget, test: None };
+            let edits = &crate::base::edit::Edits::default();
+            let request =
+                Request { scenario: &scenario, edits, corpus, first: 0, budget, test: None };
             Search::new(&request).run(&mut Hurried(is_up)).replayed.failing.len()
         };
 
@@ -288,7 +290,8 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("synod-hurried-{}", std::process::id()));
         let scenario = of_text("bug", "protocol = { kind = 'voting', mutant = 'N01' }").unwrap();
         let (corpus, budget) = (Corpus::exclusive(&folder), Budget::Events(1_000_000));
-        let request = Request { scenario: &scenario, corpus, first: 0, budget, test: None };
+        let edits = &crate::base::edit::Edits::default();
+        let request = Request { scenario: &scenario, edits, corpus, first: 0, budget, test: None };
 
         let finding = Search::new(&request).run(&mut Hurried(false)).finding.unwrap();
         let kept = finding.kept.as_ref().unwrap();

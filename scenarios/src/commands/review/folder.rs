@@ -51,8 +51,8 @@ impl ReviewFolder {
             terminal.note(&format!("kept     {kept}, the page of an earlier review"));
         }
 
-        text_file::write(&own, html)?;
-        text_file::write(&latest, html)?;
+        text_file::store(&own, html)?;
+        text_file::store(&latest, html)?;
         Ok(own)
     }
 

@@ -130,7 +130,7 @@ fn worst_run(
     }
 
     let file = dir.join(format!("{name}.toml"));
-    text_file::write(&file, resolved_point(scenario, cell.result.point, cell.seed, false))?;
+    text_file::store(&file, resolved_point(scenario, cell.result.point, cell.seed, false))?;
     page.command(&format!("{} trace {}", registry::program(), quoted(&file.to_string_lossy())));
     Ok(())
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use super::Chosen;
 use crate::arguments::{Format, TraceArgs};
 use crate::base::error::Error;
+use crate::base::overwrite::Output;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
 use crate::commands::run::unmet_limits;
@@ -24,7 +25,6 @@ pub(super) fn write(
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
     let file = args.page.clone().unwrap_or_else(|| usual_file(point, *seed));
-    // A slip of the shell's completion must not replace the scenario.
     if !file.extension().is_some_and(|it| it == "html" || it == "htm") {
         let message = format!("--page writes HTML, but {} does not end in .html", file.display());
         return Err(Error::usage(message, format!("{again} --page failure.html")));
@@ -39,7 +39,7 @@ pub(super) fn write(
     if let Some(folder) = file.parent().filter(|it| !it.as_os_str().is_empty()) {
         std::fs::create_dir_all(folder).map_err(Error::io("create", folder))?;
     }
-    text_file::write(&file, html)?;
+    text_file::write(&file, Output::Page, html)?;
 
     if format == Format::Json {
         let document = serde_json::json!({ "seed": seed, "page": file.to_string_lossy() });

@@ -243,6 +243,10 @@ fn event(index: usize, process: u64, operation: &Operation, is_end: bool, form: 
         if found.len() > 1 {
             event["siblings"] = json!(found);
         }
+        // By this a later export knows the file as its own.
+        if index == 0 {
+            event["generator"] = json!("synod");
+        }
         if kind == "fail" {
             event["mismatch"] = json!(true);
         }
@@ -267,6 +271,9 @@ fn event(index: usize, process: u64, operation: &Operation, is_end: bool, form: 
         more = format!(", :siblings [{}]", siblings.join(" "));
     } else if kind == "fail" && form == Form::Knossos {
         more = ", :mismatch true".to_owned();
+    }
+    if index == 0 {
+        more += ", :generator \"synod\"";
     }
     format!(
         "{{:index {index}, :time {at}, :process {process}, :type :{kind}, :f :{name}, :value {value}{more}}}"
@@ -309,7 +316,7 @@ mod tests {
             step(7, StepKind::Indicate, "c0.2 found c0.0"),
         ];
         let edn = history(&steps, Form::Knossos).expect("a history");
-        let expected = "{:index 0, :time 1, :process 0, :type :invoke, :f :write, :value [3 1]}\n\
+        let expected = "{:index 0, :time 1, :process 0, :type :invoke, :f :write, :value [3 1], :generator \"synod\"}\n\
                         {:index 1, :time 4, :process 1, :type :invoke, :f :cas, :value [3 [1 2]]}\n\
                         {:index 2, :time 5, :process 1, :type :fail, :f :cas, :value [3 [1 2]], :mismatch true}\n\
                         {:index 3, :time 6, :process 1, :type :invoke, :f :read, :value [3 nil]}\n\

@@ -104,7 +104,7 @@ impl Corpus {
     }
 
     pub(super) fn replace(file: &Path, text: &str) -> Result<(), Error> {
-        text_file::write(file, kept_in(file, text))
+        text_file::store(file, kept_in(file, text))
     }
 }
 

@@ -1,6 +1,6 @@
 //! Saves a counterexample, and then makes it small.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
 use sim_core::outcome::Outcome;
@@ -13,7 +13,9 @@ use super::{Budget, Corpus, Observer, Search, Tally};
 use crate::base::error::Error;
 use crate::base::key;
 use crate::base::seeds::Seeds;
-use crate::debug::shrink::{self, Failure, MOST_TRIES, OTHERS, Rules, Shrunk, Task, cost};
+use crate::debug::shrink::{
+    self, Failure, MOST_TRIES, OTHERS, Rules, Shrunk, Source, Task, Unwritten, cost,
+};
 use crate::load::point::Point;
 
 /// The work of shrinking, in events of Raft.
@@ -69,8 +71,18 @@ impl Search<'_> {
         let Some(whole) = self.shrink(case, 0, subject, &|_| {}, observer) else { return };
         let mut origin = Origin::new(self.request, self.swarm.origin(case), &whole.failure);
         origin.files = observer.files(&case.point);
-        let table = origin.table();
-        let text = shrink::draft(&case.point, case.seed, &whole) + &table;
+        let file = Path::new(&self.request.scenario.shown).file_name().unwrap_or_default();
+        let source = Source {
+            file: format!("../{}", file.to_string_lossy()),
+            edits: self.request.edits,
+            point: self.swarm.origin(case),
+            digests: origin.files.clone(),
+        };
+        let text_of = |unwritten: Unwritten| match source.point.simulation.programs() {
+            Some(_) => unwritten.naming(&source),
+            None => unwritten.copy() + &origin.table(),
+        };
+        let text = text_of(shrink::draft(&case.point, case.seed, &whole));
         // The reason of a program that fails is a whole sentence.
         let is_of_program = case.point.simulation.programs().is_some()
             && whole.failure.verdict == sim_core::outcome::Verdict::Panicked;
@@ -94,15 +106,12 @@ impl Search<'_> {
         let save = |smaller: &Shrunk| {
             if let Some(file) = file {
                 // If the disk is full, the last write reports it.
-                let _ = Corpus::replace(
-                    file,
-                    &(shrink::draft(&case.point, case.seed, smaller) + &table),
-                );
+                _ = Corpus::replace(file, &text_of(shrink::draft(&case.point, case.seed, smaller)));
             }
         };
         let Some(shrunk) = self.shrink(case, work, subject, &save, observer) else { return };
 
-        kept.text = shrink::regression_test(&case.point, case.seed, &shrunk, None) + &table;
+        kept.text = text_of(shrink::regression(&case.point, case.seed, &shrunk, None));
         kept.shrunk = shrunk;
         kept.drawn.clone_from(&case.drawn);
         if let Some(file) = file

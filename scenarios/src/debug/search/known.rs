@@ -1,6 +1,7 @@
 //! Failures that a test has marked as known, by a text of their message or their story.
 
 use records::guard::shielded;
+use records::secrets;
 use sim_core::outcome::Outcome;
 
 use super::Search;
@@ -14,8 +15,11 @@ impl<'a> Search<'a> {
         if texts.is_empty() || Failure::of(outcome).is_none() {
             return None;
         }
+        // What the programs have printed is masked by now.
+        let wanted =
+            Vec::from_iter(texts.iter().map(|text| (text.as_str(), secrets::masked(text))));
         let found_in =
-            |line: &str| texts.iter().map(String::as_str).find(|text| line.contains(text));
+            |line: &str| Some(wanted.iter().find(|(_, masked)| line.contains(masked))?.0);
 
         let violation = outcome.first_violation();
         let message = violation.map_or_else(

@@ -42,12 +42,15 @@ pub(crate) use self::determinism::FIRST_RUN;
 pub(crate) use self::finding::Finding;
 use self::replay::Replayed;
 pub(crate) use self::tally::{Budget, Tally};
+use crate::base::edit::Edits;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 
 /// What is searched, and for how long.
 pub(crate) struct Request<'a> {
     pub(crate) scenario: &'a Scenario,
+    /// What the command has laid over it.
+    pub(crate) edits: &'a Edits,
     pub(crate) corpus: Corpus,
     /// The number of the first case.
     pub(crate) first: u64,

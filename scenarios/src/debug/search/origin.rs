@@ -13,6 +13,7 @@ use crate::base::key;
 use crate::debug::policy::Policy;
 use crate::debug::shrink::{Failure, in_toml, of_system};
 use crate::load::data::DRAWN;
+use crate::load::draft::file::FORMAT_KEY;
 use crate::load::point::{self, Edit, Point, at};
 
 const TABLE: &str = "found";
@@ -34,7 +35,7 @@ pub(super) struct Origin {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) faults: Option<String>,
     /// The settings that the scenario had written.
-    settings: Option<Map<String, Json>>,
+    pub(super) settings: Option<Map<String, Json>>,
     /// The digests of the real files that the nodes of a test had read, by their paths.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) files: BTreeMap<String, String>,
@@ -64,8 +65,9 @@ impl Origin {
         }
 
         // Until 0.1.6 these facts stood in comments. A file that has lost them still has its `name`.
+        let old = if root.contains_key(FORMAT_KEY) { "" } else { text };
         let comment =
-            |start: &str| text.lines().find_map(|line| Some(line.strip_prefix(start)?.trim()));
+            |start: &str| old.lines().find_map(|line| Some(line.strip_prefix(start)?.trim()));
         let by_name = root.get("name").and_then(|name| name.as_str()?.strip_suffix("-shrunk"));
         let by_comment =
             comment("# Shrunk from ").and_then(|rest| Some(rest.rsplit_once(", seed ")?.0));

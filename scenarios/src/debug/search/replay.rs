@@ -12,14 +12,16 @@ use super::base::guarantees;
 use super::origin::Origin;
 use super::{Observer, Search};
 use crate::base::diagnostic::clean;
-use crate::base::key;
+use crate::base::seeds::Seeds;
+use crate::base::{key, text_file};
 use crate::debug::policy::Policy;
 use crate::debug::shrink::{Failure, aimed, expected_at, judged};
+use crate::load::case::{Case, note_of_left_out};
 use crate::load::expect::Claim;
 use crate::load::identity::identity;
 use crate::load::label::protocol_name;
 use crate::load::point::{self, Edit, Point};
-use crate::load::scenario::{self, Overrides, Scenario};
+use crate::load::scenario::{self, Overrides};
 
 /// The writes and syncs at which a saved crash is aimed anew, and the seeds for each.
 const MOST_MARKS: u64 = 16;
@@ -52,8 +54,13 @@ pub(crate) struct Failing {
 struct Saved {
     file: PathBuf,
     origin: Origin,
-    /// As the file has it, without its point.
-    scenario: Scenario,
+    seeds: Seeds,
+    /// Whether its file says `known`.
+    is_known: bool,
+    /// Its first expectation.
+    claim: Option<Claim>,
+    /// How many of its faults have lost their machines.
+    left_out: usize,
     point: Point,
     /// The settings that have changed since, as arguments.
     changed: String,
@@ -67,7 +74,7 @@ impl Saved {
         if let Some(reason) = &self.origin.failure {
             return *reason == failure.reason;
         }
-        match self.scenario.expectations.first().map(|first| &first.claim) {
+        match &self.claim {
             Some(Claim::Property { name, .. }) => *name == failure.reason,
             Some(Claim::Verdict { verdict, .. }) => *verdict == failure.verdict,
             _ => false,
@@ -82,7 +89,7 @@ impl Saved {
         observer: &dyn Observer,
         is_known: &mut impl FnMut(&Point, &Outcome) -> bool,
     ) -> Option<(Failure, Outcome)> {
-        let seeds = &self.scenario.seeds;
+        let seeds = &self.seeds;
         for place in 0..seeds.len().min(most_seeds) {
             if !observer.may_replay(&self.file) {
                 return None;
@@ -108,7 +115,7 @@ impl Saved {
     /// What a user should know of a case that passes.
     fn notes(&self) -> Vec<String> {
         let file = self.file.display();
-        let outcome = guarded(self.point.simulation.as_ref(), self.scenario.seeds.get(0));
+        let outcome = guarded(self.point.simulation.as_ref(), self.seeds.get(0));
         let mut notes = Vec::new();
 
         if let Some(breach) = outcome
@@ -155,6 +162,7 @@ impl Search<'_> {
 
     fn replay_case(&self, mut saved: Saved, observer: &dyn Observer, replayed: &mut Replayed) {
         replayed.count += 1;
+        replayed.notes.extend(note_of_left_out(&saved.file.to_string_lossy(), saved.left_out));
         replayed.files.push((saved.file.clone(), saved.origin.files.clone()));
 
         let mut known = None;
@@ -184,7 +192,7 @@ impl Search<'_> {
         };
 
         // A failure is known only if every file that shows it says so.
-        let is_known = saved.scenario.known.is_some();
+        let is_known = saved.is_known;
         let failing = Failing { file: saved.file, reason, is_known, point: saved.point, outcome };
         match replayed.failing.iter_mut().find(|other| other.reason == failing.reason) {
             Some(other) if other.is_known && !is_known => *other = failing,
@@ -195,10 +203,24 @@ impl Search<'_> {
 
     /// The error says why it cannot be run.
     fn open(&self, file: &Path, origin: Origin) -> Result<Saved, String> {
+        let text = text_file::read(file).map_err(|error| error.reason())?;
+        if let Some(case) = Case::read(file, &text).map_err(|error| error.reason())? {
+            return self.open_named(file, &case);
+        }
+
         let loaded =
             scenario::load(&[file.to_string_lossy().into_owned()], &Overrides::default(), false);
         let mut scenario = loaded.map_err(|error| error.to_string())?.0.remove(0);
         let mut point = scenario.points.drain(..).next().ok_or("it has no point")?;
+        if point.simulation.programs().is_some() {
+            let written =
+                Vec::from_iter(origin.settings.iter().flat_map(|it| it.keys()).map(String::as_str));
+            let mut case = Case::of_copy(&point, &written, &self.request.scenario.points[0]);
+            case.failure = origin.failure.unwrap_or_default();
+            (case.known, case.seeds, case.digests) =
+                (scenario.known, scenario.seeds.to_string(), origin.files);
+            return self.open_named(file, &case);
+        }
 
         // Of several configurations, it stands for the nearest. A case of 0.1.6 does not name its preset.
         let current = self.request.scenario;
@@ -222,19 +244,56 @@ impl Search<'_> {
             point = point::build("", document, Vec::new()).map_err(|_| invalid())?;
         }
 
+        Ok(Saved {
+            file: file.to_owned(),
+            origin,
+            seeds: scenario.seeds,
+            is_known: scenario.known.is_some(),
+            claim: scenario.expectations.into_iter().next().map(|first| first.claim),
+            left_out: 0,
+            point,
+            changed,
+            expected: self.unguaranteed_at(place),
+        })
+    }
+
+    /// The same for a case of real programs.
+    fn open_named(&self, file: &Path, case: &Case) -> Result<Saved, String> {
+        let place = case.nearest(self.request.scenario);
+        let (point, left_out) = case.laid_over(&self.request.scenario.points[place])?;
+        let (failure, files) = (Some(case.failure.clone()), case.digests.clone());
+        Ok(Saved {
+            file: file.to_owned(),
+            origin: Origin { failure, files, ..Origin::default() },
+            seeds: case.seeds.parse()?,
+            is_known: case.known.is_some(),
+            claim: None,
+            left_out,
+            point,
+            changed: String::new(),
+            expected: self.unguaranteed_at(place),
+        })
+    }
+
+    /// The properties that the scenario expects of a point beyond its guarantees.
+    fn unguaranteed_at(&self, place: usize) -> Vec<String> {
+        let current = self.request.scenario;
         let mut expected = expected_at(&current.expectations, place);
         expected.retain(|property| !guarantees(&current.points[place], property));
-        Ok(Saved { file: file.to_owned(), origin, scenario, point, changed, expected })
+        expected
     }
 
     fn written_faults(&self) -> usize {
         self.request.scenario.points[0].simulation.setup().faults.len()
     }
 
-    /// A test that has narrowed its faults no longer claims to survive the others.
+    /// A test of closures that has narrowed its faults no longer claims to survive the others.
     fn is_within_model(&self, saved: &Saved) -> bool {
         let Some(test) = &self.request.test else { return true };
         let policy = Policy::of(saved.point.entry);
+        if policy.is_slow(&saved.point) {
+            return true;
+        }
         if policy.early_faults(&saved.point) > policy.early_faults(&self.request.scenario.points[0])
         {
             return false;
@@ -266,7 +325,7 @@ impl Search<'_> {
         let mut calm = document.clone();
         calm[key::FAULT.path] = json!([]);
         let marks: u64 = build(&calm).map_or(0, |point| {
-            let outcome = guarded(point.simulation.as_ref(), saved.scenario.seeds.get(0));
+            let outcome = guarded(point.simulation.as_ref(), saved.seeds.get(0));
             super::cases::disk_events(&outcome)
         });
 

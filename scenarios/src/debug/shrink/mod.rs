@@ -41,7 +41,7 @@ pub(crate) use failure::{expected_at, judged};
 pub use limit::Limit;
 pub(crate) use schedule::aimed;
 pub use trial::SEEDS_OF_A_TRY;
-pub(crate) use written::{draft, in_words, kept_point};
+pub(crate) use written::{Source, Unwritten, draft, in_words, kept_point, regression};
 pub use written::{file_of, headline, in_toml, regression_test, sentence, written};
 
 /// A scenario, and the run of it that fails.

@@ -1,5 +1,7 @@
 //! Writes the smallest case as a scenario file, and as a short summary.
 
+use std::collections::BTreeMap;
+
 use records::guard::{counted, guarded};
 use serde_json::{Map, Value as Json, json};
 use sim_core::corrections::Correction;
@@ -12,12 +14,15 @@ use super::limit::measured;
 use super::schedule::{entries, spec};
 use super::{Case, Failure, Shrunk};
 use crate::base::diagnostic::clean;
+use crate::base::edit::Edits;
 use crate::base::key;
 use crate::base::seeds::Seeds;
+use crate::base::text_file::FORMAT;
 use crate::debug::policy::Policy;
 use crate::load::defaults::DEFAULTS;
-use crate::load::placement;
+use crate::load::draft::file::FORMAT_KEY;
 use crate::load::point::{self, Point};
+use crate::load::{case, placement};
 use crate::runs::results::ENGINE;
 use crate::runs::table::assumptions;
 
@@ -143,6 +148,59 @@ fn seeds_of_test(point: &Point, first: u64) -> Seeds {
 
 /// The smallest case as a test. It fails as long as the failure is there, or, if that is `known`, when it is gone.
 pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<&str>) -> String {
+    regression(point, seed, shrunk, known).copy()
+}
+
+/// A case that is about to be written.
+pub(crate) struct Unwritten {
+    comments: Vec<String>,
+    /// Its whole scenario.
+    root: Json,
+    failure: String,
+}
+
+/// What a case of real programs is drawn from.
+pub(crate) struct Source<'a> {
+    /// The file of the scenario, seen from the case.
+    pub(crate) file: String,
+    pub(crate) edits: &'a Edits,
+    pub(crate) point: &'a Point,
+    /// Those of the real files that the programs have read.
+    pub(crate) digests: BTreeMap<String, String>,
+}
+
+impl Unwritten {
+    /// As a scenario that needs no other file.
+    pub(crate) fn copy(self) -> String {
+        file_of(&self.comments, self.root)
+    }
+
+    /// As a case that names its scenario.
+    pub(crate) fn naming(mut self, source: &Source<'_>) -> String {
+        let seeds = key::SEEDS.at(&self.root).as_str().unwrap_or_default().to_owned();
+        let keys = self.root.as_object_mut().expect("a scenario is a table");
+        let [_, known, _, expect] =
+            ["name", "known", "sweep", "expect"].map(|key| keys.remove(key).unwrap_or_default());
+        let failing = point::build("", point::settings(&self.root), Vec::new());
+        let failing = failing.unwrap_or_else(|_| unreachable!("this scenario has been run"));
+
+        let mut case = case::Case::new(source.file.clone(), source.edits, source.point, &failing);
+        case.failure = self.failure;
+        case.known = known.as_str().map(str::to_owned);
+        case.seeds = seeds;
+        case.expect = expect.as_array().cloned().unwrap_or_default();
+        case.digests.clone_from(&source.digests);
+        case.text(&self.comments)
+    }
+}
+
+/// The same as [`regression_test`], before it has a form.
+pub(crate) fn regression(
+    point: &Point,
+    seed: u64,
+    shrunk: &Shrunk,
+    known: Option<&str>,
+) -> Unwritten {
     let (failure, after) = (&shrunk.failure, &shrunk.after);
     let longer = lengthened(after, failure);
     let seeds = match (&longer, after.seed.checked_add(1)) {
@@ -180,7 +238,7 @@ pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<
 }
 
 /// A case as a test of its one seed. This takes no run, so it can be saved at once.
-pub(crate) fn draft(point: &Point, seed: u64, shrunk: &Shrunk) -> String {
+pub(crate) fn draft(point: &Point, seed: u64, shrunk: &Shrunk) -> Unwritten {
     let seeds = Seeds::List(vec![shrunk.after.seed]);
     text_of(point, seed, shrunk, None, (shrunk.after.document.clone(), &seeds))
 }
@@ -192,7 +250,7 @@ fn text_of(
     shrunk: &Shrunk,
     known: Option<&str>,
     (mut root, seeds): (Json, &Seeds),
-) -> String {
+) -> Unwritten {
     let (failure, after) = (&shrunk.failure, &shrunk.after);
     // A test is for the program as it will be.
     if let Some(keys) = root[key::PROTOCOL.path]
@@ -244,7 +302,7 @@ fn text_of(
         found,
         format!("{}.", headline(shrunk)),
     ];
-    file_of(&words, root)
+    Unwritten { comments: words.into(), root, failure: failure.reason.clone() }
 }
 
 /// A scenario without the keys that select the rules of an earlier release.
@@ -269,6 +327,7 @@ fn shows(root: &Json, seed: u64, failure: &Failure) -> bool {
 
 /// A scenario file with these comments at its top. It names its defaults, as a later release may have others.
 pub fn file_of(comments: &[String], mut root: Json) -> String {
+    root[FORMAT_KEY] = json!(FORMAT);
     if root["defaults"].is_null() {
         root["defaults"] = json!(DEFAULTS);
     }
@@ -296,9 +355,10 @@ pub fn file_of(comments: &[String], mut root: Json) -> String {
 }
 
 /// The keys of a scenario in the order in which people write them.
-const ORDER: [&str; 27] = [
+const ORDER: [&str; 28] = [
     "name",
     "known",
+    FORMAT_KEY,
     "defaults",
     "edition",
     "corrections",
@@ -334,8 +394,6 @@ pub fn in_toml(key: &str, value: &Json) -> String {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeMap;
-
     use sim_core::fault::FaultKind;
 
     use super::*;

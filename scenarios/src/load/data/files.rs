@@ -40,8 +40,9 @@ impl Files<'_> {
             ));
         };
         let options = options.read().map_err(|error| Diagnostic::of_settings(&error, &options))?;
-        let found = (self.find)(&format!("{DATA}{name}"), self.folder)
-            .map_err(|error| wrong(clean(&format!("cannot read {what}: {error}")), file.origin))?;
+        let found = (self.find)(&format!("{DATA}{name}"), self.folder).map_err(|error| {
+            wrong(clean(&format!("cannot read {what}: {}", error.reason())), file.origin)
+        })?;
         let mut input = Input::new(&found.text);
         input.is_whole = !self.sources.reads_as_stored;
         let value = read(&input, options).map_err(|it| wrong(at(&found.shown, it), file.origin))?;

@@ -11,7 +11,7 @@ pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
     let Some(setting) = entry_mut(root, "team") else { return Ok(()) };
     let Some(name) = text_of(setting) else { return Ok(()) };
     let found = (files.find)(&format!("{DATA}{name}"), files.folder).map_err(|error| {
-        wrong(clean(&format!("cannot read the team: {error}")), setting.origin)
+        wrong(clean(&format!("cannot read the team: {}", error.reason())), setting.origin)
             .label("a file with [[agent]] tables, or several names such as planner,coder")
     })?;
     // Its values keep their places, so that an error shows the line of the file.
@@ -33,7 +33,7 @@ pub(super) fn read(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Dia
     }
 
     // An agent may name a file of measured times, which lies beside the file of the team.
-    let folder = folder.as_deref().or(files.folder);
+    let folder = folder.as_deref();
     super::read_value(
         "team",
         setting,

@@ -15,11 +15,15 @@ use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{entry_mut, leaves, merge, take};
 use crate::base::setting_names::{short_setting, stored, unify};
 use crate::base::sources::Sources;
+use crate::base::text_file::FORMAT;
 use crate::load::catalog::{self, Find, Found};
 use crate::load::defaults::NEWEST;
 use crate::load::form;
 use crate::load::variant::Variant;
 use crate::load::{machines, placement, system_file};
+
+/// The key with which a file that Synod has written names its format.
+pub(crate) const FORMAT_KEY: &str = "format";
 
 /// How many files may extend each other.
 const LONGEST_CHAIN: usize = 16;
@@ -40,6 +44,8 @@ pub(crate) struct Context<'a> {
     pub(super) found: Found,
     /// Whether the file is written in the short form.
     is_short: bool,
+    /// The comments with which a case of an earlier release begins. Empty for any other file.
+    pub(super) header: String,
     pub(super) sources: &'a mut Sources,
     pub(super) chain: &'a mut Chain,
     pub(super) find: Find<'a>,
@@ -55,26 +61,58 @@ pub fn extended(
     chain: &mut Chain,
     find: Find<'_>,
 ) -> Result<Settings, LayerError> {
-    let root = if system_file::is_packed(&found.text) {
+    let mut root = if system_file::is_packed(&found.text) {
         system_file::settings(&found.text, sources)?
     } else {
         let source = sources.add(found.shown.clone(), &*found.text);
         sources.parse(source)?
     };
-    let context = Context { found, is_short: form::is_new(&root), sources, chain, find };
+    let header = if take_format(&mut root)? { String::new() } else { header_of_case(&found.text) };
+    let context = Context { found, is_short: form::is_new(&root), header, sources, chain, find };
     Ok(Draft::run(root, context, FILE)?.root)
+}
+
+/// Why this release cannot read a format, if it cannot.
+pub(crate) fn unknown_format(format: i64) -> Option<String> {
+    (!(1..=FORMAT.into()).contains(&format)).then(|| {
+        format!("this file has format {format}, and this Synod reads formats up to {FORMAT}")
+    })
+}
+
+/// Takes that key out of a file, and returns whether it was there.
+fn take_format(root: &mut Settings) -> Result<bool, LayerError> {
+    let Some(Field { settings, .. }) = take(root, FORMAT_KEY) else { return Ok(false) };
+    let (reason, label) = match settings.value {
+        Value::Integer(format) => (unknown_format(format), "install the release that wrote it"),
+        _ => (Some("`format` must be a whole number".to_owned()), "remove this"),
+    };
+    let Some(reason) = reason else { return Ok(true) };
+    Err(vec![Diagnostic::new("E0110", reason, settings.origin).label(label)].into())
+}
+
+/// The comments at the top of a text, from the line that an earlier release wrote above its cases.
+fn header_of_case(text: &str) -> String {
+    let is_comment = |line: &&str| line.is_empty() || line.starts_with('#');
+    let is_generated = |line: &str| {
+        line.starts_with("# Shrunk from ") && line.contains(", seed ") && line.contains(" (synod ")
+    };
+    let comments = text.lines().map(str::trim).take_while(is_comment);
+    Vec::from_iter(comments.skip_while(|line| !is_generated(line))).join("\n")
 }
 
 /// A saved case of the first four releases is a stored run, although it leaves out its defaults. Those of the first two
 /// even lack the key that names their rules.
 pub(super) fn pin_rules_of_shrunk_files(draft: &mut Draft<Context<'_>>) -> Step {
-    let is_saved_case = draft.context.found.text.lines().any(|it| it.starts_with("# Shrunk from "));
-    if is_saved_case && let Some(corrections) = entry_mut(&mut draft.root, CORRECTIONS) {
+    if draft.context.header.is_empty() {
+        return Ok(());
+    }
+    draft.set_default("found", &json!({}));
+    if let Some(corrections) = entry_mut(&mut draft.root, CORRECTIONS) {
         // As if Synod had set it, which is what makes the points of this file stored.
         corrections.origin = Origin(0);
     }
 
-    let Some(release) = release_of_header(&draft.context.found.text) else { return Ok(()) };
+    let Some(release) = release_of_header(&draft.context.header) else { return Ok(()) };
     draft.set_default(CORRECTIONS, &json!([]));
     if release == 1 {
         draft.set_default("defaults", &json!(1));
@@ -111,7 +149,7 @@ pub(super) fn pin_clients_of_shrunk_files(draft: &mut Draft<Context<'_>>) -> Ste
         line.starts_with("# Shrunk from ")
             && versions.iter().any(|version| line.contains(&format!(" (synod {version})")))
     };
-    if draft.context.found.text.lines().any(is_earlier)
+    if draft.context.header.lines().any(is_earlier)
         && let Some(rule) = placement::earlier(&draft.root)
     {
         draft.set_default(placement::PLACEMENT, &json!(rule));

@@ -17,7 +17,7 @@ use crate::load::identity::RESOLVED_FROM_PATH;
 /// What `fuzz` and `shrink` kept of a named team has neither the team nor its size, which only the header gives.
 pub(super) fn restore_size_of_kept_case(draft: &mut Draft<Context<'_>>) -> Step {
     let lacks_size = ["team", "extends"].iter().all(|key| draft.root.get(key).is_none());
-    if let Some(nodes) = nodes_of_header(&draft.context.found.text).filter(|_| lacks_size) {
+    if let Some(nodes) = nodes_of_header(&draft.context.header).filter(|_| lacks_size) {
         draft.set_default("protocol.nodes", &json!(nodes));
     }
     Ok(())

@@ -48,6 +48,18 @@ pub(crate) fn as_if_in(file: &std::path::Path, text: &str) -> Option<Scenario> {
     selected(scenario).ok()
 }
 
+/// The same with what is wrong with it, for a text that is checked before it is written.
+#[cfg(feature = "command-line")]
+pub(crate) fn unwritten(file: &std::path::Path, text: &str) -> Result<Scenario, Error> {
+    let shown = file.display().to_string();
+    let stem = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
+    let folder = Some(file.parent().unwrap_or("".as_ref()).to_owned());
+    let (found, mut sources) =
+        (Found { shown, stem, text: text.to_owned(), folder }, Sources::default());
+    read("", Files::Unwritten(&found), &Edits::default(), Profiles::Everywhere, &mut sources)
+        .map_err(|error| error.drawn(&sources, false))
+}
+
 fn of_source(shown: &str, text: &str, sources: &mut Sources) -> Result<Scenario, LayerError> {
     let source = sources.add(shown, text);
     let (shown, stem) = (shown.to_owned(), "scenario".to_owned());

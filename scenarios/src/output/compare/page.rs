@@ -61,6 +61,6 @@ pub(crate) fn write(
                   Whiskers in the chart are intervals of each side alone. With -v the command prints every difference.";
     page.fold("How were the figures computed?", |page| page.sentence("", method));
     let path = dir.join(REPORT);
-    crate::base::text_file::write(&path, page.finish())?;
+    crate::base::text_file::write(&path, crate::base::overwrite::Output::Page, page.finish())?;
     Ok(path)
 }

@@ -296,7 +296,8 @@ pub(crate) fn next(
     edits: &Edits,
 ) -> String {
     let plan = findings.plan;
-    let trace = |run: u64| format!("trace {dir} --run {run}");
+    let allow = crate::load::permit::flag_for(plan.points);
+    let trace = |run: u64| format!("trace {dir} --run {run}{allow}");
     let again = typed(plan.scenarios.iter().map(|scenario| &scenario.reference), edits);
     if plan.points.iter().any(|point| !point.simulation.is_repeatable()) {
         let (point, seed) = cause.map_or((0, 0), |failure| (failure.point, failure.seed));
@@ -311,7 +312,7 @@ pub(crate) fn next(
     }
     if let Some(check) = findings.unmet() {
         return match check.found.remedy {
-            Some(Remedy::Seeds(seeds)) => format!("sweep --resume {dir} --seeds 0..{seeds}"),
+            Some(Remedy::Seeds(seeds)) => format!("sweep --resume {dir} --seeds 0..{seeds}{allow}"),
             Some(Remedy::Horizon(horizon)) => format!("{again} duration={horizon}"),
             None => trace(findings.worst_run().unwrap_or(check.point as u64)),
         };

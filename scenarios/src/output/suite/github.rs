@@ -5,7 +5,7 @@
 //! ("Workflow commands for GitHub Actions"): it shows ten errors of a step, and drops a summary of
 //! more than 1 MiB whole.
 
-use crate::output::markdown::escaped as cell;
+use crate::output::markdown::{escaped, fenced};
 use crate::output::outcome::Mark;
 use std::fmt::Write as _;
 use std::path::{Component, Path, PathBuf};
@@ -107,10 +107,13 @@ pub(crate) fn worded_summary(
         for (case, message) in worded.failing() {
             let Some(repro) = &case.repro else { continue };
             let (name, message) = (cell(&worded.suite.name), cell(&message));
-            let witness = case.witness.as_ref().map(|witness| format!("\n> {}\n", cell(witness)));
-            let witness = witness.unwrap_or_default();
-            pieces
-                .push(format!("\n**{name}**: {message}\n{witness}\n```console\n$ {repro}\n```\n"));
+            let witness = match &case.witness {
+                Some(story) if story.contains('\n') => format!("\n{}\n", fenced("text", story)),
+                Some(line) => format!("\n> {}\n", cell(line)),
+                None => String::new(),
+            };
+            let repro = fenced("console", &format!("$ {repro}"));
+            pieces.push(format!("\n**{name}**: {message}\n{witness}\n{repro}\n"));
         }
     }
     pieces.extend(diagram.map(|diagram| {
@@ -127,6 +130,11 @@ pub(crate) fn worded_summary(
         text += &piece;
     }
     text
+}
+
+/// A text of any number of lines within one line of Markdown.
+fn cell(text: &str) -> String {
+    Vec::from_iter(text.lines().map(escaped)).join("<br>")
 }
 
 fn row(worded: Worded<'_>, name: &str) -> String {

@@ -32,6 +32,14 @@ const CHECKSUM: usize = 8;
 /// The bits of a kind beside those of its node.
 const KIND_BITS: u32 = 4;
 
+/// A head with the format of the release that writes it, which is that of its scenario.
+#[derive(serde::Serialize)]
+struct Stated<'a> {
+    format: u32,
+    #[serde(flatten)]
+    head: &'a Head,
+}
+
 /// Why bytes are no capsule that can be read.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Flaw {
@@ -60,7 +68,8 @@ impl RunFile {
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = format!("{MAGIC}{VERSION}\n").into_bytes();
         // A head is strings and numbers: there is nothing in it that could fail.
-        bytes.extend(serde_json::to_vec(&self.head).unwrap_or_default());
+        let head = Stated { format: crate::base::text_file::FORMAT, head: &self.head };
+        bytes.extend(serde_json::to_vec(&head).unwrap_or_default());
         bytes.push(b'\n');
         let mut before = Time::ZERO;
         for link in &self.chain {

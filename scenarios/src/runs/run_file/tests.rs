@@ -99,7 +99,7 @@ fn the_format_never_changes_under_its_number() {
     let (text, records) = body.split_at(body.len() - 10);
     expect![[r#"
         synod-trace 2
-        {"engine":"ENGINE","scenario":"s","point":"","protocol":"raft","mutant":null,"seed":18446744073709551615,"verdict":"pass","reason":"","assumptions":"held","violations":[],"faults":[],"ended_ns":1000000,"events_count":1,"trace_hash":"0000000000000000","chain_hash":"1111111111111111","text":"horizon = \"1s\"\n"}
+        {"format":10,"engine":"ENGINE","scenario":"s","point":"","protocol":"raft","mutant":null,"seed":18446744073709551615,"verdict":"pass","reason":"","assumptions":"held","violations":[],"faults":[],"ended_ns":1000000,"events_count":1,"trace_hash":"0000000000000000","chain_hash":"1111111111111111","text":"horizon = \"1s\"\n"}
     "#]]
     .assert_eq(&String::from_utf8_lossy(text).replace(ENGINE, "ENGINE"));
     // 300 = 0b10_0101100, and a timer at n9 is 12 + 16 × 10 = 0b1_0101100.

@@ -32,7 +32,7 @@ pub(crate) const JOB: NodeId = NodeId(0);
 pub(crate) const JOB_HOST: &str = "job";
 pub(crate) const PROVIDER: &str = "provider";
 
-/// The variables of the keys. No value of the user's is accepted there, because a saved case would store it.
+/// The variables of the keys. The simulated provider needs none of the user's.
 const KEYS: [&str; 3] = ["OPENAI_API_KEY", "ANTHROPIC_API_KEY", "ANTHROPIC_AUTH_TOKEN"];
 
 /// What the environment of a job has, unless its `env` says otherwise.

@@ -13,6 +13,9 @@ use crate::System;
 /// A message names so many files.
 const MOST_NAMED: usize = 20;
 
+/// Follows the name of a folder, for the names in it.
+const LISTING: &str = "/.";
+
 const CHUNK_BYTES: u64 = 1 << 20;
 
 #[derive(Clone)]
@@ -28,6 +31,8 @@ struct Read {
 #[derive(Default)]
 pub(crate) struct RealFiles {
     read: BTreeMap<std::ffi::OsString, Read>,
+    /// The paths of which a program has asked whether they exist, or how large they are.
+    looked_up: BTreeSet<std::ffi::OsString>,
     changed: BTreeSet<PathBuf>,
 }
 
@@ -41,9 +46,16 @@ impl RealFiles {
         self.note(key, Read { stamp: Digest::of(names), is_installed: true, is_folder: true });
     }
 
+    pub(crate) fn note_look(&mut self, key: &Path) {
+        if !self.looked_up.contains(key.as_os_str()) {
+            self.looked_up.insert(key.into());
+        }
+    }
+
     /// Adds what was read before a run began.
     pub(crate) fn extend(&mut self, earlier: &Self) {
         self.read.extend(earlier.read.clone());
+        self.looked_up.extend(earlier.looked_up.iter().cloned());
     }
 
     fn note(&mut self, key: &Path, read: Read) {
@@ -60,6 +72,21 @@ impl RealFiles {
 
     pub(crate) fn names(&self) -> BTreeSet<String> {
         self.files().filter_map(|(key, _)| Some(key.to_str()?.to_owned())).collect()
+    }
+
+    /// All on which a run depends: the files, the paths that were looked up, and with [`LISTING`] each listed folder.
+    pub(crate) fn inputs(&self) -> BTreeSet<String> {
+        let mut names = BTreeSet::new();
+        for (key, read) in &self.read {
+            let name = key.to_string_lossy();
+            names.insert(match (read.is_folder, key.is_empty()) {
+                (true, true) => format!(".{LISTING}"),
+                (true, false) => format!("{name}{LISTING}"),
+                (false, _) => name.into_owned(),
+            });
+        }
+        names.extend(self.looked_up.iter().map(|key| key.to_string_lossy().into_owned()));
+        names
     }
 
     /// What may explain a result.
@@ -92,6 +119,17 @@ pub(crate) fn digest(path: &Path) -> io::Result<String> {
         chunk.clear();
     }
     Ok(format!("{:016x}", digest.finish()))
+}
+
+/// That of one of the [inputs](RealFiles::inputs) of programs that run in this folder. `None` if it is not there.
+pub(crate) fn digest_of_input(folder: &Path, name: &str) -> Option<String> {
+    let path = folder.join(name);
+    if name.ends_with(LISTING) {
+        let names = BTreeSet::from_iter(path.read_dir().ok()?.flatten().map(|it| it.file_name()));
+        return Some(format!("{:016x}", Digest::of(&names)));
+    }
+    // To read a device or a pipe could take for ever.
+    if path.metadata().ok()?.is_file() { digest(&path).ok() } else { Some("exists".to_owned()) }
 }
 
 /// Those of all files that the current search has read.

@@ -79,6 +79,6 @@ fn page(
     page.list(&screen::assumed(grid));
 
     let path = folder.dir().join(REPORT);
-    text_file::write(&path, page.finish())?;
+    text_file::write(&path, crate::base::overwrite::Output::Page, page.finish())?;
     Ok(path)
 }

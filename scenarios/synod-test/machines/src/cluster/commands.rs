@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 
 use super::Cluster;
 use super::keys::{Client, Workload};
-use super::words::Values;
+use super::words::{Values, is_used};
 use super::workload::{Answer, Request};
 use crate::Program;
 
@@ -31,8 +31,9 @@ fn operations(client: &Client) -> Vec<(&'static str, &'static [&'static str])> {
     all
 }
 
+/// What stands for a field until there is an operation. Braces would also match a text in which they were escaped.
 fn placeholder(name: &str) -> String {
-    format!("{{{{{name}}}}}")
+    format!("\u{e000}{name}\u{e000}")
 }
 
 impl Cluster {
@@ -74,13 +75,14 @@ impl Cluster {
             };
 
             // A register has only one key, and a command of `own` may do the same each time.
-            let text = serde_json::json!([command, client.env]).to_string();
+            let texts =
+                Vec::from_iter(command.texts().into_iter().chain(client.env.values().cloned()));
             for field in fields {
                 let is_needed = *field == "value" || client.workload == Workload::Keys;
-                if is_needed && !text.contains(&placeholder(field)) {
+                if is_needed && !is_used(field, &texts) {
                     self.refuse(
                         &format!("client.commands.{name}"),
-                        format!("it lacks {}", placeholder(field)),
+                        format!("it lacks {{{{{field}}}}}"),
                     );
                 }
                 if self.keys.vars.contains_key(*field) {

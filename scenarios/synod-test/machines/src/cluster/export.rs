@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Seek as _, SeekFrom, Write as _};
+use std::ops::Range;
 use std::path::{Component, Path, PathBuf};
 
+use records::secrets::{mask_bytes, masked};
 use sim_core::id::NodeId;
 
 use crate::System;
@@ -15,13 +17,13 @@ pub(super) fn write(system: &System, folder: &Path) -> io::Result<()> {
     let run = system.run();
     fs::create_dir_all(folder)?;
     if !run.history.operations.is_empty() {
-        fs::write(folder.join("history.jsonl"), run.history.text(|_| true).0)?;
+        fs::write(folder.join("history.jsonl"), masked(&run.history.text(|_| true).0))?;
     }
 
     let mut logs = BTreeMap::from_iter(system.hosts().map(|host| (host, String::new())));
     for (at, line) in &run.printed {
         let log = logs.entry(NodeId(line.node as u32)).or_default();
-        *log += &format!("{:9.4}  {}\n", at.as_millis_f64() / 1e3, line.text);
+        *log += &format!("{:9.4}  {}\n", at.as_millis_f64() / 1e3, masked(&line.text));
     }
     for (host, log) in logs {
         fs::write(folder.join(format!("{}.log", system.label(host))), log)?;
@@ -51,13 +53,23 @@ fn write_disk(disk: &Disk, folder: &Path) -> io::Result<()> {
         fs::create_dir_all(path.parent().expect("it is within the folder"))?;
         let mut file = fs::File::create(&path)?;
         if let Some(target) = disk.link_targets.get(&inode) {
-            writeln!(file, "a symbolic link to {}", target.display())?;
+            writeln!(file, "a symbolic link to {}", masked(&target.to_string_lossy()))?;
             continue;
         }
         let contents = disk.image.contents(inode);
-        for part in contents.stored(ALL_BYTES) {
-            file.seek(SeekFrom::Start(part.start))?;
-            file.write_all(&contents.read(part.start, (part.end - part.start) as usize))?;
+        // A secret may lie across the end of a page.
+        let mut extents: Vec<Range<u64>> = Vec::new();
+        for page in contents.stored(ALL_BYTES) {
+            match extents.last_mut() {
+                Some(last) if last.end == page.start => last.end = page.end,
+                _ => extents.push(page),
+            }
+        }
+        for extent in extents {
+            let mut bytes = contents.read(extent.start, (extent.end - extent.start) as usize);
+            mask_bytes(&mut bytes);
+            file.seek(SeekFrom::Start(extent.start))?;
+            file.write_all(&bytes)?;
         }
         file.set_len(contents.length())?;
     }

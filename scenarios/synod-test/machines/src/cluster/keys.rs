@@ -175,7 +175,7 @@ pub(super) struct Group {
     pub(super) env: BTreeMap<String, Scalar>,
     /// Files on the new disk, each with its text.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) files: BTreeMap<String, String>,
+    pub(super) files: BTreeMap<String, Scalar>,
     /// Empty directories on the new disk. They hide real ones.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) directories: Vec<String>,
@@ -189,6 +189,36 @@ pub(super) struct Group {
     /// Whether the command may exit with success.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) may_exit: bool,
+}
+
+impl Group {
+    /// The texts that are filled in at each boot.
+    pub(super) fn texts_of_boot(&self) -> Vec<Scalar> {
+        self.command.texts().into_iter().chain(self.env.values().cloned()).collect()
+    }
+
+    /// Those that are filled in once, for a new disk.
+    pub(super) fn texts_of_disk(&self) -> Vec<Scalar> {
+        let names = self.files.keys().chain(&self.directories).cloned().map(Scalar::Text);
+        names.chain(self.files.values().cloned()).collect()
+    }
+}
+
+impl Keys {
+    /// All texts that can have placeholders.
+    pub(super) fn texts(&self) -> Vec<Scalar> {
+        let mut texts = Vec::new();
+        for group in self.machine.iter().chain(&self.job.as_ref().map(Group::of_job)) {
+            texts.extend(group.texts_of_boot());
+            texts.extend(group.texts_of_disk());
+            texts.extend(group.prepare.iter().flat_map(Command::texts));
+        }
+        if let Some(client) = &self.client {
+            let commands = client.command.iter().chain(client.commands.values());
+            texts.extend(commands.flat_map(Command::texts).chain(client.env.values().cloned()));
+        }
+        texts
+    }
 }
 
 /// The clients: a program that reads operations and prints answers, or a command for each operation.

@@ -1,16 +1,17 @@
 //! What follows from the keys of a file: the program of each host, and what is checked.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use records::secrets;
 use regex_lite::Regex;
 use sim_core::id::NodeId;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
 use super::keys::{Client, Group, Keys, Workload};
-use super::words::{Command, Scalar, Values, is_name};
+use super::words::{Command, Scalar, Values, is_name, is_used, placeholders, without_value};
 use super::{assertions, history, patterns};
 use crate::hosts::address;
 use crate::job::Job;
@@ -24,6 +25,9 @@ const LEAST_MEMORY: u64 = 16 << 20;
 
 /// The placeholders that each host has.
 const OF_HOST: [&str; 4] = ["host", "index", "number", "address"];
+
+/// Those that the command of an operation can have too.
+const OF_OPERATION: [&str; 3] = ["key", "value", "seed"];
 
 pub(super) struct Host {
     pub(super) name: String,
@@ -90,9 +94,9 @@ impl Cluster {
 
     /// The machines of a group make the same mistake, which is told once.
     pub(super) fn refuse(&mut self, path: &str, reason: impl Into<String>) {
-        let path = format!("protocol.{path}");
+        let (path, reason) = (format!("protocol.{path}"), secrets::masked(&reason.into()));
         if self.errors.iter().all(|known| known.path != path) {
-            self.errors.push(ConfigError { path, reason: reason.into(), runnable: false });
+            self.errors.push(ConfigError { path, reason, runnable: false });
         }
     }
 
@@ -123,14 +127,9 @@ impl Cluster {
 
     /// A misspelt variable would leave the intended one as it is, and the run would test something else.
     fn check_use_of_variables(&mut self) {
-        let texts =
-            serde_json::json!([self.keys.machine, self.keys.client, self.keys.job]).to_string();
-        let (used, unused): (Vec<_>, Vec<_>) = self
-            .keys
-            .vars
-            .keys()
-            .cloned()
-            .partition(|name| texts.contains(&format!("{{{{{name}}}}}")));
+        let texts = self.keys.texts();
+        let (used, unused): (Vec<_>, Vec<_>) =
+            self.keys.vars.keys().cloned().partition(|name| is_used(name, &texts));
 
         for name in unused {
             let mut reason = format!(
@@ -141,6 +140,25 @@ impl Cluster {
             }
             self.refuse(&format!("vars.{name}"), reason);
         }
+    }
+
+    /// Checks what a run needs of its texts, and stored results do not.
+    pub(super) fn check_texts(&self) -> Result<(), String> {
+        let has_operations = self.has_commands().then_some(OF_OPERATION).into_iter().flatten();
+        let own = self.keys.vars.keys().map(String::as_str);
+        let known = Vec::from_iter(own.chain(OF_HOST).chain(has_operations));
+        let texts = self.keys.texts();
+        for text in &texts {
+            let Scalar::Text(text) = text else { continue };
+            if let Some(name) = placeholders(text).into_iter().find(|name| !known.contains(name)) {
+                return Err(without_value(name, known.into_iter()));
+            }
+        }
+
+        let unset = BTreeSet::from_iter(
+            texts.iter().chain(self.keys.vars.values()).filter_map(Scalar::unset),
+        );
+        if unset.is_empty() { Ok(()) } else { Err(secrets::unset(&Vec::from_iter(unset))) }
     }
 
     fn values(&self, host: &str, index: u32, node: usize) -> Values {
@@ -249,7 +267,7 @@ impl Cluster {
         let mut program = assertions::with_output(Program::new(file).args(&words[1..]));
 
         for (name, value) in env {
-            match values.fill(&value.to_string()) {
+            match values.text_of(value) {
                 Ok(value)
                     if !name.is_empty() && !name.contains(['=', '\0']) && !value.contains('\0') =>
                 {
@@ -302,7 +320,7 @@ impl Cluster {
             }
         }
         for (name, text) in &group.files {
-            match name_of(name).and_then(|name| Ok((name, values.fill(text)?))) {
+            match name_of(name).and_then(|name| Ok((name, values.text_of(text)?))) {
                 Ok((name, text)) => program = program.file(name, text),
                 Err(reason) => self.refuse(&format!("{path}.files"), reason),
             }

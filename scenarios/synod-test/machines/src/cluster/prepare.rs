@@ -1,6 +1,6 @@
 //! Runs the command that prepares the disk of a machine. It runs once in a process, alone and without faults.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use sim_core::digest::Digest;
@@ -11,6 +11,7 @@ use super::Cluster;
 use crate::config::Config;
 use crate::disk::Snapshot;
 use crate::machine::{Machine, Output, Packet, wake};
+use crate::real_files::RealFiles;
 use crate::runtime::{self, Input};
 use crate::supervisor::Cause;
 use crate::system::START;
@@ -26,7 +27,7 @@ pub(crate) struct Prepared {
     /// The digest of all that it was made from.
     pub(crate) key: u64,
     pub(crate) disk: Snapshot,
-    pub(super) real_files: BTreeSet<String>,
+    pub(super) real_files: RealFiles,
 }
 
 type Outcome = Result<Arc<Prepared>, String>;
@@ -51,7 +52,11 @@ impl Cluster {
         let outcome = known.get_or_init(|| {
             let disk = system.enter(|| execute(program, node, original.as_deref()));
             let disk = disk.map_err(|reason| format!("`prepare` of {} {reason}", host.name))?;
-            Ok(Arc::new(Prepared { key, disk, real_files: system.seen().real_files.names() }))
+            Ok(Arc::new(Prepared {
+                key,
+                disk,
+                real_files: std::mem::take(&mut system.seen().real_files),
+            }))
         });
         Some(outcome.clone())
     }

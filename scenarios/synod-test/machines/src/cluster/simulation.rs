@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, OnceLock};
 
+use records::secrets::{self, Masking};
 use schemars::JsonSchema as _;
 use serde_json::{Value as Json, json};
 use sim_core::digest::Digest;
@@ -36,6 +37,7 @@ use crate::invariant::NO_PANIC;
 use crate::job::ledger::{self, BUDGET, DEADLINE, EFFECTS, RESULT};
 use crate::job::{Requests, incidents};
 use crate::protocol::{DISK, GRACE};
+use crate::real_files::RealFiles;
 use crate::{Hosted, System, lock, problem, real_files, runtime, strictness};
 
 /// An event with its system calls takes about so many times as long as an event of Raft.
@@ -201,6 +203,25 @@ impl Machines {
         given.or(load.until.into_iter().chain(counted).min()).unwrap_or_default()
     }
 
+    fn check_programs(&self) -> Result<(), String> {
+        IS_ADMITTED.store(true, Relaxed);
+        std::iter::once(&*self.cluster).chain(&self.upgrades).try_for_each(Cluster::check_texts)?;
+        for host in &self.cluster.hosts {
+            for program in host.prepare.iter().chain([&host.program]) {
+                runtime::check(program).map_err(|reason| format!("{} {reason}", host.name))?;
+            }
+        }
+        for host in self.upgrades.iter().flat_map(|upgrade| &upgrade.hosts) {
+            runtime::check(&host.program)
+                .map_err(|reason| format!("after the `deploy`, {} {reason}", host.name))?;
+        }
+        let commands = self.cluster.commands.first().into_iter().flat_map(BTreeMap::values);
+        for program in self.cluster.clients.first().into_iter().chain(commands) {
+            runtime::check(program).map_err(|reason| format!("the client {reason}"))?;
+        }
+        self.system(false).map(drop)
+    }
+
     /// That of a run.
     fn system(&self, has_logs: bool) -> Result<Arc<System>, String> {
         if !IS_ADMITTED.load(Relaxed) {
@@ -226,6 +247,17 @@ impl Machines {
     /// Makes a run. Also returns its system, which has what the run has left.
     fn around<T: Default>(
         &self,
+        how: (u64, bool),
+        run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
+    ) -> (Outcome, T, Option<Arc<System>>) {
+        let (mut outcome, more, system) = self.unmasked(how, run);
+        secrets::mask_outcome(&mut outcome);
+        (outcome, more, system)
+    }
+
+    /// The same with the secrets that the checks have seen.
+    fn unmasked<T: Default>(
+        &self,
         (seed, has_logs): (u64, bool),
         run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
     ) -> (Outcome, T, Option<Arc<System>>) {
@@ -236,7 +268,7 @@ impl Machines {
         let (mut outcome, more) = system.enter(|| run(&*self.inner));
         self.amend(&mut outcome, &system);
 
-        lock(&self.files_read).extend(files_of(&system));
+        lock(&self.files_read).extend(files_of(&system, RealFiles::inputs));
         let fatal = system.seen().fatal.clone();
         if let Some(reason) = fatal {
             // Later runs are not made. This one ends as they do, or repeating it would look like nondeterminism.
@@ -319,10 +351,11 @@ impl Machines {
     }
 }
 
-fn files_of(system: &System) -> BTreeSet<String> {
-    let mut names = system.seen().real_files.names();
+/// These names of the real files, for a run and for the preparation of its disks.
+fn files_of(system: &System, names_of: fn(&RealFiles) -> BTreeSet<String>) -> BTreeSet<String> {
+    let mut names = names_of(&system.seen().real_files);
     for prepared in system.prepared.values() {
-        names.extend(prepared.real_files.iter().cloned());
+        names.extend(names_of(&prepared.real_files));
     }
     names
 }
@@ -334,21 +367,7 @@ impl Programs for Machines {
     }
 
     fn admit(&self) -> Result<(), String> {
-        IS_ADMITTED.store(true, Relaxed);
-        for host in &self.cluster.hosts {
-            for program in host.prepare.iter().chain([&host.program]) {
-                runtime::check(program).map_err(|reason| format!("{} {reason}", host.name))?;
-            }
-        }
-        for host in self.upgrades.iter().flat_map(|upgrade| &upgrade.hosts) {
-            runtime::check(&host.program)
-                .map_err(|reason| format!("after the `deploy`, {} {reason}", host.name))?;
-        }
-        let commands = self.cluster.commands.first().into_iter().flat_map(BTreeMap::values);
-        for program in self.cluster.clients.first().into_iter().chain(commands) {
-            runtime::check(program).map_err(|reason| format!("the client {reason}"))?;
-        }
-        self.system(false).map(drop)
+        self.check_programs().map_err(|reason| secrets::masked(&reason))
     }
 
     fn last_evidence(&self) -> Evidence {
@@ -363,6 +382,7 @@ impl Programs for Machines {
         let run_again = || {
             let mut again = self.inner.run(seed);
             self.amend(&mut again, &system);
+            secrets::mask_outcome(&mut again);
             (again.verdict > Verdict::Inconclusive).then_some(again.reason)
         };
 
@@ -374,7 +394,7 @@ impl Programs for Machines {
                 strictness::explain(&outcome.reason, &run_again).map(|text| format!("\n{text}")),
             );
             lines.extend((!notes.is_empty()).then_some(notes));
-            lines
+            lines.iter().map(|line| secrets::masked(line)).collect()
         })
     }
 
@@ -388,7 +408,7 @@ impl Programs for Machines {
     }
 
     fn digest(&self, name: &str) -> Option<String> {
-        real_files::digest(&self.cluster.keys.folder.join(name)).ok()
+        real_files::digest_of_input(&self.cluster.keys.folder, name)
     }
 
     fn incident_kinds(&self) -> Option<&'static [&'static str]> {
@@ -414,18 +434,24 @@ impl Simulation for Machines {
         let (outcome, events, system) = self.around((seed, false), |inner| inner.run_counted(seed));
         if let Some(system) = system {
             let mut evidence = self.cluster.evidence(&system, &outcome);
-            evidence.real_files = files_of(&system);
+            evidence.real_files = files_of(&system, RealFiles::names);
+            evidence.notes = evidence.notes.iter().map(|note| secrets::masked(note)).collect();
+            for doubt in &mut evidence.doubts {
+                doubt.first = secrets::masked(&doubt.first);
+            }
             *lock(&self.last_evidence) = evidence;
         }
         (outcome, events)
     }
 
     fn trace(&self, seed: u64) -> (Outcome, Trace) {
-        self.made((seed, true), |inner| inner.trace(seed))
+        let (outcome, mut trace) = self.made((seed, true), |inner| inner.trace(seed));
+        trace.steps.iter_mut().for_each(secrets::mask_step);
+        (outcome, trace)
     }
 
     fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
-        self.made((seed, true), |inner| inner.stream(seed, sink))
+        self.made((seed, true), |inner| inner.stream(seed, &mut Masking(sink)))
     }
 
     fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {

@@ -10,7 +10,7 @@ use sim_core::setup::Setup;
 use sim_core::target::{Target, Targets};
 
 use super::Cluster;
-use super::words::Scalar;
+use super::words::{Scalar, is_used};
 
 pub(crate) type Variables = BTreeMap<String, Scalar>;
 
@@ -81,18 +81,18 @@ impl Cluster {
     /// A variable that the restart would not see must not pass for an upgrade.
     fn upgrade(&self, variables: &Variables, groups: &[usize]) -> Result<Self, String> {
         let groups = Vec::from_iter(groups.iter().map(|place| &self.keys.machine[*place]));
-        let at_boot = json!(Vec::from_iter(groups.iter().map(|it| (&it.command, &it.env))));
-        let on_disk = json!(Vec::from_iter(groups.iter().map(|it| (&it.files, &it.directories))));
+        let at_boot = Vec::from_iter(groups.iter().flat_map(|group| group.texts_of_boot()));
+        let on_disk = Vec::from_iter(groups.iter().flat_map(|group| group.texts_of_disk()));
 
         for name in variables.keys() {
             let placeholder = format!("{{{{{name}}}}}");
-            if on_disk.to_string().contains(&placeholder) {
+            if is_used(name, &on_disk) {
                 return Err(format!(
                     "a `deploy` leaves the disk as it is, but a file has `{placeholder}`. \
                      List both files, and let the variable choose one in the `command`"
                 ));
             }
-            if !at_boot.to_string().contains(&placeholder) {
+            if !is_used(name, &at_boot) {
                 return Err(format!(
                     "no machine of its `target` has `{placeholder}` in its `command` or `env`, \
                      so it would change nothing"

@@ -25,7 +25,7 @@ impl Group {
             copy_of: None,
             user: None,
             env: usual.into_iter().chain(job.env.clone()).collect(),
-            files: [(path, text)].into_iter().chain(job.files.clone()).collect(),
+            files: [(path, Scalar::Text(text))].into_iter().chain(job.files.clone()).collect(),
             directories: Vec::new(),
             memory: None,
             processes: None,

@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use records::secrets;
 use schemars::JsonSchema;
-use serde::de::{Error, SeqAccess, Visitor};
+use serde::de::value::MapAccessDeserializer;
+use serde::de::{Error, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-/// A text, or a number or a truth value that stands for its text.
+/// A text, a number or a truth value that stands for its text, or a variable of the caller that has it.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(untagged)]
 pub(crate) enum Scalar {
@@ -15,6 +17,23 @@ pub(crate) enum Scalar {
     Integer(i64),
     Float(f64),
     Bool(bool),
+    Outside(Outside),
+}
+
+/// A value that is never stored, and is masked in all output.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Outside {
+    /// The variable in the environment of the caller.
+    from_env: String,
+}
+
+impl Scalar {
+    /// Its variable, if that is not set.
+    pub(super) fn unset(&self) -> Option<&str> {
+        let Self::Outside(Outside { from_env }) = self else { return None };
+        secrets::value(from_env).is_none().then_some(from_env)
+    }
 }
 
 impl fmt::Display for Scalar {
@@ -24,6 +43,10 @@ impl fmt::Display for Scalar {
             Self::Integer(number) => number.fmt(f),
             Self::Float(number) => number.fmt(f),
             Self::Bool(truth) => truth.fmt(f),
+            // Stored results open without their secrets. Only a run needs them.
+            Self::Outside(Outside { from_env }) => {
+                secrets::value(from_env).as_deref().unwrap_or(secrets::MASK).fmt(f)
+            }
         }
     }
 }
@@ -31,11 +54,11 @@ impl fmt::Display for Scalar {
 impl<'de> Deserialize<'de> for Scalar {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
         struct Any;
-        impl Visitor<'_> for Any {
+        impl<'de> Visitor<'de> for Any {
             type Value = Scalar;
 
             fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("a text or a number")
+                f.write_str("a text, a number, or { from_env = \"NAME\" }")
             }
 
             fn visit_str<E: Error>(self, text: &str) -> Result<Scalar, E> {
@@ -56,6 +79,10 @@ impl<'de> Deserialize<'de> for Scalar {
 
             fn visit_bool<E: Error>(self, truth: bool) -> Result<Scalar, E> {
                 Ok(Scalar::Bool(truth))
+            }
+
+            fn visit_map<A: MapAccess<'de>>(self, table: A) -> Result<Scalar, A::Error> {
+                Outside::deserialize(MapAccessDeserializer::new(table)).map(Scalar::Outside)
             }
         }
         from.deserialize_any(Any)
@@ -97,12 +124,19 @@ impl<'de> Deserialize<'de> for Command {
 }
 
 impl Command {
+    pub(super) fn texts(&self) -> Vec<Scalar> {
+        match self {
+            Self::Line(line) => vec![Scalar::Text(line.clone())],
+            Self::Words(words) => words.clone(),
+        }
+    }
+
     /// At least one. A placeholder in a line may stand for several words, or for none.
     pub(super) fn words(&self, values: &Values) -> Result<Vec<String>, String> {
         let words = match self {
             Self::Line(line) => split(&values.fill(line)?)?,
             Self::Words(words) => {
-                words.iter().map(|word| values.fill(&word.to_string())).collect::<Result<_, _>>()?
+                words.iter().map(|word| values.text_of(word)).collect::<Result<_, _>>()?
             }
         };
         if words.iter().any(|word| word.contains('\0')) {
@@ -144,34 +178,95 @@ fn split(line: &str) -> Result<Vec<String>, String> {
 pub(super) struct Values(pub(super) BTreeMap<String, String>);
 
 impl Values {
-    /// Other text in double braces stays, such as a template of Go.
-    pub(super) fn fill(&self, mut text: &str) -> Result<String, String> {
-        let mut filled = String::new();
-        while let Some(start) = text.find("{{") {
-            let inside = &text[start + 2..];
-            let Some((name, rest)) = inside.split_once("}}").filter(|(name, _)| is_name(name))
-            else {
-                filled += &text[..=start];
-                text = &text[start + 1..];
-                continue;
-            };
-            let Some(value) = self.0.get(name) else {
-                let known = Vec::from_iter(self.0.keys().map(|name| format!("{{{{{name}}}}}")));
-                return Err(format!(
-                    "`{{{{{name}}}}}` has no value. Add it to [vars], or use one of {}",
-                    known.join(", ")
-                ));
-            };
-            filled += &text[..start];
-            filled += value;
-            text = rest;
+    /// A value from outside is taken as it is.
+    pub(super) fn text_of(&self, written: &Scalar) -> Result<String, String> {
+        match written {
+            Scalar::Text(text) => self.fill(text),
+            other => Ok(other.to_string()),
         }
-        Ok(filled + text)
+    }
+
+    pub(super) fn fill(&self, text: &str) -> Result<String, String> {
+        let mut filled = String::new();
+        for piece in pieces(text) {
+            match piece {
+                Piece::Text(text) => filled += text,
+                Piece::Placeholder { name, written } => match self.0.get(name) {
+                    Some(value) => filled += value,
+                    // Stored results may have this as plain text, and must open. It is refused before a run.
+                    None if written.contains(' ') => filled += written,
+                    None => return Err(without_value(name, self.0.keys().map(String::as_str))),
+                },
+            }
+        }
+        Ok(filled)
     }
 }
 
+pub(super) fn without_value<'a>(name: &str, known: impl Iterator<Item = &'a str>) -> String {
+    let known = Vec::from_iter(known.map(|name| format!("{{{{{name}}}}}"))).join(", ");
+    format!(
+        "`{{{{{name}}}}}` has no value. Add it to [vars], or use one of {known}. \
+         For the text itself, write \\{{{{{name}}}}} within single quotes"
+    )
+}
+
+enum Piece<'a> {
+    Text(&'a str),
+    Placeholder { name: &'a str, written: &'a str },
+}
+
+/// A backslash makes the two braces after it plain text. So is whatever is no name, such as `{{ .IP }}` of Go.
+fn pieces(mut text: &str) -> Vec<Piece<'_>> {
+    let mut pieces = Vec::new();
+    while let Some(start) = text.find("{{") {
+        let (before, inside) = (&text[..start], &text[start + 2..]);
+        let name = inside.trim_start_matches(' ');
+        let (name, after) = name.split_at(name.find(|it| !is_of_name(it)).unwrap_or(name.len()));
+        let rest = after.trim_start_matches(' ').strip_prefix("}}").filter(|_| !name.is_empty());
+
+        text = match (before.strip_suffix('\\'), rest) {
+            (Some(before), _) => {
+                pieces.extend([Piece::Text(before), Piece::Text("{{")]);
+                inside
+            }
+            (None, Some(rest)) => {
+                let written = &text[start..text.len() - rest.len()];
+                pieces.extend([Piece::Text(before), Piece::Placeholder { name, written }]);
+                rest
+            }
+            (None, None) => {
+                pieces.push(Piece::Text(&text[..=start]));
+                &text[start + 1..]
+            }
+        };
+    }
+    pieces.push(Piece::Text(text));
+    pieces
+}
+
+/// The names of the placeholders in a text.
+pub(super) fn placeholders(text: &str) -> Vec<&str> {
+    let mut names = Vec::new();
+    for piece in pieces(text) {
+        if let Piece::Placeholder { name, .. } = piece {
+            names.push(name);
+        }
+    }
+    names
+}
+
+/// Whether one of these texts has the placeholder with this name.
+pub(super) fn is_used(name: &str, texts: &[Scalar]) -> bool {
+    texts.iter().any(|it| matches!(it, Scalar::Text(text) if placeholders(text).contains(&name)))
+}
+
+const fn is_of_name(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || letter == '_'
+}
+
 pub(super) fn is_name(text: &str) -> bool {
-    !text.is_empty() && text.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_')
+    !text.is_empty() && text.chars().all(is_of_name)
 }
 
 #[cfg(test)]
@@ -179,7 +274,7 @@ mod tests {
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 
-    use super::{Command, Values};
+    use super::{Command, Values, placeholders};
 
     fn values() -> Values {
         Values(
@@ -195,6 +290,11 @@ mod tests {
             ["x", "-a", "-b", "db1 1", "{db1}"]
         );
         assert_eq!(words("x '{{ .IP }}' ^a$").unwrap(), ["x", "{{ .IP }}", "^a$"]);
+        assert_eq!(
+            words(r"x {{ host }} \{{host}} '\{{ end }}'").unwrap(),
+            ["x", "db1", "{{host}}", "{{ end }}"]
+        );
+        assert_eq!(placeholders(r"{{a}} {{ b }} \{{c}} {{ .D }}"), ["a", "b"]);
         for wrong in ["", "x 'a", "x && y", "x >log", "x --dir=$HOME", "A=1 x", "x {{hots}}"] {
             assert!(words(wrong).is_err(), "{wrong}");
         }
@@ -207,6 +307,11 @@ mod tests {
         fn only_placeholders_change(before in "[{} é.]{0,8}", after in "[{} é.]{0,8}") {
             let filled = values().fill(&format!("{before}{{{{host}}}}{after}"));
             prop_assert_eq!(filled, Ok(format!("{before}db1{after}")));
+        }
+
+        #[test]
+        fn an_escaped_text_comes_back(text in r"(\{\{|\}\}|host|[ \\é}]){0,12}") {
+            prop_assert_eq!(values().fill(&text.replace("{{", r"\{{")), Ok(text));
         }
 
         #[test]

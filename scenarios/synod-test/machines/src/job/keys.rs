@@ -25,7 +25,7 @@ pub(crate) struct JobKeys {
     pub(crate) env: BTreeMap<String, Scalar>,
     /// Files on the new disk, each with its text.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) files: BTreeMap<String, String>,
+    pub(crate) files: BTreeMap<String, Scalar>,
     /// Time within which it must end, whatever fails; by default one hour.
     #[serde(default = "one_hour")]
     pub(crate) deadline: Duration,

@@ -137,7 +137,13 @@ impl Thread {
         }
 
         let real = match self.real(key) {
-            Some(path) => fs::metadata(path)?,
+            Some(path) => {
+                let system = self.machine().system();
+                if system.cluster.is_some() && !is_described(key) {
+                    system.seen().real_files.note_look(key);
+                }
+                fs::metadata(path)?
+            }
             None if self.is_made_up(key) => return self.made_up_entry(key),
             None if key == IN_MEMORY => return Ok(Entry::Directory),
             None => return Err(Errno(ENOENT)),
