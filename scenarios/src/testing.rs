@@ -343,7 +343,8 @@ impl Observer for Client<'_> {
     fn files(&self, point: &Point) -> BTreeMap<String, String> {
         let Some(programs) = point.simulation.programs() else { return (self.task.files)() };
         let digest = |name: &String| Some((name.clone(), programs.digest(name)?));
-        self.evidence.real_files.iter().filter_map(digest).collect()
+        let has_no_secret = |name: &&String| records::secrets::masked(name) == **name;
+        self.evidence.real_files.iter().filter(has_no_secret).filter_map(digest).collect()
     }
 
     fn ran(&mut self, point: &Point, outcome: &Outcome) {

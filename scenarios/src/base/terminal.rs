@@ -36,6 +36,7 @@ pub struct Terminal {
     volume: Volume,
     plain: bool,
     closed: bool,
+    has_results: bool,
     stdout: Stdout,
     words: Option<String>,
     extra_runs: Option<ExtraRuns>,
@@ -65,6 +66,7 @@ impl Terminal {
             volume,
             plain: is_plain(|key| std::env::var(key).ok()),
             closed: false,
+            has_results: false,
             stdout: Stdout::Text,
             words: None,
             extra_runs: None,
@@ -125,6 +127,11 @@ impl Terminal {
         self.closed
     }
 
+    /// Whether any result has been told.
+    pub(crate) const fn has_results(&self) -> bool {
+        self.has_results
+    }
+
     /// Whether progress and notes are wanted.
     pub fn is_quiet(&self) -> bool {
         self.volume == Volume::Quiet
@@ -179,6 +186,7 @@ impl Terminal {
     }
 
     fn write_line(&mut self, stdout: &mut impl io::Write, text: &str) -> Result<(), Error> {
+        self.has_results = true;
         if self.closed {
             return Ok(());
         }
@@ -356,6 +364,7 @@ mod tests {
             volume: Volume::Normal,
             plain: true,
             closed: false,
+            has_results: false,
             stdout: Stdout::Text,
             words: None,
             extra_runs: None,

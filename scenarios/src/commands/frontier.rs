@@ -55,15 +55,15 @@ pub(crate) fn frontier(
         answer += " The scenario's own expectations were not checked.";
     }
     let dir = args.out.join(format!("frontier-{}", slug(&search.name)));
-    let page = write(&found, &answer, &dir, args)?;
+    let page = write(&found, &answer, &dir, args);
 
     if format == Format::Json {
         terminal.document(&json!({
             "schema": "synod.frontier/1", "answer": answer, "status": status.word(),
-            "exit_code": status.code(), "page": page,
+            "exit_code": status.code(), "page": page.as_ref().ok(),
             "cells": judged.iter().map(|it| object(&found, it)).collect::<Vec<_>>(),
         }))?;
-        return Ok(status.code());
+        return page.map(|_| status.code());
     }
     let marked = format!("{} {answer}", Mark::of_status(status).symbol());
     wrapped(&marked, "  ", terminal.width()).iter().try_for_each(|line| terminal.line(line))?;
@@ -72,6 +72,7 @@ pub(crate) fn frontier(
         table(&found, kind, title).iter().try_for_each(|line| terminal.line(line))?;
     }
     terminal.line("\n  *  more than the protocol is to tolerate; /n runs of the worst attack")?;
-    terminal.exact(&format!("  report   {}", page.display()))?;
+    // The answer does not depend on its page, so the error of that comes last.
+    terminal.exact(&format!("  report   {}", page?.display()))?;
     Ok(status.code())
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use records::secrets;
-use serde_json::{Value as Json, json};
+use serde_json::{Map, Value as Json, json};
 
 use crate::arguments::{Format, TestArgs, ThreadArgs};
 use crate::base::diagnostic::quoted;
@@ -108,7 +108,7 @@ fn write(args: &JobArgs, file: &Path) -> Result<(), Error> {
     let new = Vec::from_iter(
         folder.ancestors().take_while(|it| !it.exists() && it.file_name().is_some()),
     );
-    fs::create_dir_all(&folder).map_err(Error::io("create", &folder))?;
+    fs::create_dir_all(&folder).map_err(Error::io("write", file))?;
 
     let written = text(args, file).and_then(|text| {
         super::machines::admit(&scenario::unwritten(file, &text)?.points)?;
@@ -127,11 +127,35 @@ fn text(args: &JobArgs, file: &Path) -> Result<String, Error> {
     if let Some(team) = &args.team {
         text += &in_toml("team", &json!(seen_from(file, team)));
     }
-    text += &format!("\n{}", in_toml("job", &table(args)?));
+    let (command, secrets) = command(&args.program);
+    if !secrets.is_empty() {
+        text += &format!("\n{}", in_toml("vars", &secrets.into()));
+    }
+    text += &format!("\n{}", in_toml("job", &table(args, &command)?));
     for url in &args.tool {
         text += &format!("\n[[tool]]\n{}", in_toml("url", &json!(url)));
     }
     Ok(text)
+}
+
+/// The words of a program, and the variables that stand for the values of flags such as `--api-key`.
+fn command(program: &[String]) -> (Vec<String>, Map<String, Json>) {
+    let (mut words, mut vars, mut before) = (Vec::new(), Map::new(), "");
+    for word in program {
+        let own = word.split_once('=').filter(|_| word.starts_with('-'));
+        let (flag, value) = own.unwrap_or((before, word));
+        let is_value =
+            flag.starts_with('-') && !value.starts_with('-') && !Path::new(value).exists();
+        if is_value && secrets::is_secret(flag, value) {
+            let variable = secrets::set_aside(flag, value);
+            words.push(format!("{}{{{{{variable}}}}}", &word[..word.len() - value.len()]));
+            vars.insert(variable.clone(), json!({ FROM_ENV: variable }));
+        } else {
+            words.push(escaped(word));
+        }
+        before = if own.is_some() { "" } else { word };
+    }
+    (words, vars)
 }
 
 /// A word of the shell has no placeholders.
@@ -145,11 +169,8 @@ fn name_of(command: &[String]) -> String {
     slug(&Path::new(script).file_stem().unwrap_or_default().to_string_lossy())
 }
 
-fn table(args: &JobArgs) -> Result<Json, Error> {
-    let JobArgs {
-        program, deadline, most_calls, most_cost, result, tolerates, unreachable, ..
-    } = args;
-    let program = Vec::from_iter(program.iter().map(|word| escaped(word)));
+fn table(args: &JobArgs, program: &[String]) -> Result<Json, Error> {
+    let JobArgs { deadline, most_calls, most_cost, result, tolerates, unreachable, .. } = args;
     let mut job = json!({
         "command": program, "deadline": deadline, "result": result, "most_calls": most_calls,
         "tolerates": tolerates, "most_cost": most_cost, "unreachable": unreachable,

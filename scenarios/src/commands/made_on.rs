@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use records::secrets;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use sim_core::digest::Digest;
@@ -84,7 +85,8 @@ impl<'a> Record<'a> {
         let MadeOn { kernel, processor, files } = &mut self.made_on;
         let known = files.len();
         for name in self.programs.iter().flat_map(|programs| programs.files_read()) {
-            files.entry(name).or_insert_with_key(|name| digest(&self.programs, name));
+            // A name with a secret in it cannot be found again, and so counts as changed.
+            files.entry(secrets::masked(&name)).or_insert_with(|| digest(&self.programs, &name));
         }
         if files.len() == known {
             return Ok(());
@@ -133,6 +135,11 @@ pub(super) fn changed(points: &[Point], dir: &Path, shard: Option<Shard>) -> Opt
     }
     let names = records.iter().find_map(|record| changed_files(&record.files, &today))?;
     Some(format!("these real files have changed since the stored runs read them: {names}"))
+}
+
+/// The same as a line about one run.
+pub(super) fn changed_for(point: &Point, dir: &Path) -> Option<String> {
+    changed(std::slice::from_ref(point), dir, None).map(|reason| format!("note: {reason}"))
 }
 
 /// Why nobody can know whether stored runs of these points had today's inputs.

@@ -20,10 +20,12 @@ use crate::runs::results::{self, ENGINE};
 use crate::runs::run_file::{Finding, RunFile};
 
 use super::changed::{self, Parting};
+use super::made_on;
 use super::outcome::{broken, concluded};
 use super::run::{alone, heading};
 use super::shown::{Shown, with_nodes};
 use super::trace::check;
+use crate::load::permit::has_commands;
 
 /// The exit code of a run that did not go as before.
 const NONDETERMINISTIC: u8 = 30;
@@ -125,10 +127,11 @@ fn of_row(folder: &Path, number: u64, stored: &StoredArgs) -> Result<Rerun, Erro
     let outcome = &run.outcome;
     let got = format!("{:016x}", outcome.fingerprint);
     let hash = u64::from_str_radix(&trace_hash, 16).ok();
+    let changed_files = made_on::changed_for(&point, folder);
     let mut told = if verdict == outcome.verdict.word() && trace_hash == got {
         alike(outcome)
     } else if hash.is_some_and(|hash| outcome.has_events_of(hash)) {
-        judged_anew(&verdict, outcome)
+        judged_anew(&verdict, outcome, &point)
     } else {
         let details = json!({ "expected": trace_hash, "got": got });
         ReplayReport { alike: false, word: "diverged", lines: vec![headline(is_ours)], details }
@@ -136,6 +139,9 @@ fn of_row(folder: &Path, number: u64, stored: &StoredArgs) -> Result<Rerun, Erro
     let shown = Shown { scenario: &scenario, point: &point, run: &run };
     let change = changed::of_row(folder, number, &shown)?;
     told.lines.extend(change.lines);
+    // Another run from other files is no sign of nondeterminism.
+    let is_ours = is_ours && changed_files.is_none();
+    told.lines.extend(changed_files);
     if let Some(parting) = change.parting {
         told.details["event"] = json!(parting.event);
     }
@@ -180,7 +186,7 @@ fn of_capsule(path: &Path, stored: &StoredArgs, terminal: &Terminal) -> Result<R
     let (was, is_ours) = (&file.head.verdict, file.head.engine == ENGINE);
     let mut told = match finding {
         _ if has_its_events && is_of_judgement && *was == outcome.verdict.word() => alike(outcome),
-        _ if has_its_events && is_of_judgement => judged_anew(was, outcome),
+        _ if has_its_events && is_of_judgement => judged_anew(was, outcome, &point),
         Finding::Identical => alike(outcome),
         Finding::Diverged(event) => {
             diverged(&Parting::at(event, [&file, &again], &run, &point)?, is_ours)
@@ -210,8 +216,14 @@ fn alike(outcome: &Outcome) -> ReplayReport {
 }
 
 /// The same events, which this build judges otherwise than the one that made the run.
-fn judged_anew(was: &str, outcome: &Outcome) -> ReplayReport {
+fn judged_anew(was: &str, outcome: &Outcome, point: &Point) -> ReplayReport {
     let (was, is) = (clean(was), outcome.verdict);
+    // A program may print or store something else within the same events.
+    if has_commands(point) {
+        let line = format!("{} the verdict has changed: was {was}, is {is}", painted("✗"));
+        let details = json!({ "part": "verdict", "expected": was, "got": is.word() });
+        return ReplayReport { alike: false, word: "verdict changed", lines: vec![line], details };
+    }
     let line = format!(
         "{} identical: {} events; was {was}, is {is} by today's rules",
         painted("✓"),

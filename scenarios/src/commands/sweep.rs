@@ -1,19 +1,24 @@
 //! `synod sweep`: runs many seeds, checks the expectations, writes tables and charts.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::arguments::{Format, SweepArgs};
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::terminal::{Terminal, plural};
-use crate::findings::evaluate::undecidable;
+use crate::findings::evaluate::{undecidable, worst};
+use crate::findings::sweep::forgiven;
 use crate::load::scenario::{self, Scenario};
+use crate::output::answer::Summary;
 use crate::output::dry_run::Estimate;
+use crate::output::screen;
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
-use crate::runs::results::{self, ENGINE};
+use crate::runs::results::{self, ENGINE, RESULTS};
 use crate::runs::shard::Shard;
+use crate::study::Study;
+use crate::study::run::Runner;
 
 use super::conclude::{Finished, conclude, tell_kept, title};
 use super::gather::{SweepJob, SweepResult, gather};
@@ -35,12 +40,11 @@ pub(crate) fn sweep(
     args.stored.moved.apply()?;
     args.extra.apply(terminal);
     let jobs = jobs(args.threads.jobs, terminal);
-    let (mut plan, mut recipe, resumed) = pool(jobs)?.install(|| plan(args, terminal))?;
+    let (plan, recipe, resumed) = pool(jobs)?.install(|| plan(args, terminal))?;
     match args.resume {
         Some(_) => super::machines::admit_stored(&plan.points, &args.stored)?,
         None => super::machines::admit(&plan.points)?,
     }
-    let allow = crate::load::permit::flag_for(&plan.points);
     if args.dry_run {
         if format != Format::Json {
             terminal.line(&title(&plan))?;
@@ -49,11 +53,62 @@ pub(crate) fn sweep(
         estimate.print(format == Format::Json, terminal)?;
         return Ok(0);
     }
-    let stopped = interruption();
     terminal.detail(&format!("{}  -j{jobs}", title(&plan)));
     if recipe.until.is_none() {
         too_few_seeds(&plan).iter().for_each(|line| terminal.warn(line));
     }
+
+    // Who names a folder, or a part of a sweep, wants the files. Anybody else wants the answer first.
+    let is_for_files =
+        args.out != Path::new(RESULTS) || resumed.is_some() || args.share().is_some();
+    let wants_answer = !is_for_files && format != Format::Json && plan.runs() <= MOST_UNSTORED;
+    let again =
+        wants_answer.then(|| (recipe.scenarios.clone(), recipe.edits(), plan.seeds.clone()));
+    match (store((plan, recipe, resumed), args, (jobs, format), terminal), again) {
+        (Err(error @ Error::Io { .. }), Some((scenarios, edits, seeds)))
+            if !terminal.has_results() =>
+        {
+            let plan = Plan::new(scenario::reopen(&scenarios, &edits, false)?.0, Some(seeds))?;
+            match answer_alone(plan, args, jobs, terminal)? {
+                0 => Err(error),
+                code => {
+                    terminal.warn(&format!("error: {error}"));
+                    Ok(code)
+                }
+            }
+        }
+        (result, _) => result,
+    }
+}
+
+/// A larger sweep is not made anew in memory if its folder fails. It can be resumed.
+const MOST_UNSTORED: u64 = 10_000;
+
+/// Makes the runs in memory, and tells their verdict.
+fn answer_alone(
+    plan: Plan,
+    args: &SweepArgs,
+    jobs: usize,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    let (study, stopped) = (Study::new(plan), interruption());
+    let runs = study.run(&Runner { stopped: &stopped, ..Runner::new(jobs, terminal) }, &mut ())?;
+    let results = study.judge(&runs);
+    for findings in &results.findings {
+        screen::sweep::of_test(findings, &Summary::of(findings)).print(terminal)?;
+    }
+    let code = worst(results.findings.iter().map(|findings| findings.status.code()));
+    Ok(forgiven(code, args.ending.no_fail))
+}
+
+/// Makes the runs in the folder of the plan, or in the one that is `resumed`, and tells their verdict.
+fn store(
+    (mut plan, mut recipe, resumed): (Plan, PlanFile, Option<PathBuf>),
+    args: &SweepArgs,
+    (jobs, format): (usize, Format),
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    let (stopped, allow) = (interruption(), crate::load::permit::flag_for(&plan.points));
     let opening = Opening { args, jobs, stopped: &stopped, terminal };
     let opened = match resumed {
         Some(dir) => opening.resume(&dir, &mut plan, &mut recipe)?,

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use serde_json::json;
 
 use crate::arguments::{Format, TestArgs};
+use crate::base::diagnostic::clean;
 use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::key;
@@ -21,6 +22,7 @@ use crate::debug::export::mermaid;
 use crate::findings::evaluate::{Answer, worst};
 use crate::findings::status::Status;
 use crate::findings::sweep::forgiven;
+use crate::formats::input::listed;
 use crate::load::catalog;
 use crate::load::scenario::{self, selection};
 use crate::output::dry_run::Estimate;
@@ -29,7 +31,7 @@ use crate::output::suite::{self, Suite, Tried, Wording, github, junit};
 use crate::runs::outdated::{self, Writes};
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
-use crate::runs::results::{self, ENGINE, Folder, Lock};
+use crate::runs::results::{self, ENGINE, Folder, Lock, RESULTS};
 use crate::study::Study;
 use crate::study::run::Runner;
 use crate::testing::machines::{self, Searched};
@@ -40,9 +42,6 @@ use super::screen::{self, Screen};
 use super::tables::Tables;
 use super::{curve, honoured};
 use crate::debug::reproduce::TracedRun;
-
-/// Where outputs go by default.
-const RESULTS: &str = "results";
 
 /// Seconds from which on the end of a scenario is told at once.
 const SLOW_S: f64 = 2.0;
@@ -114,7 +113,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
             .filter(|it| plans.len() > 1 && (it.seconds > SLOW_S || terminal.is_verbose()))
         {
             let (ended, all) = (suites.len(), plans.len());
-            let (name, word) = (crate::base::diagnostic::clean(&suite.name), suite.answer().word());
+            let (name, word) = (clean(&suite.name), suite.answer().word());
             terminal.note(&format!("  {ended}/{all} {name}: {word}"));
         }
         if interrupted.load(Ordering::Relaxed) {
@@ -246,7 +245,7 @@ fn estimate(args: &TestArgs, format: Format, terminal: &mut Terminal) -> Result<
 
     let mut each = Vec::new();
     for plan in plans {
-        let name = crate::base::diagnostic::clean(&plan.scenarios[0].name);
+        let name = clean(&plan.scenarios[0].name);
         let estimate = match curve::open(&plan.points).is_empty() {
             true => Study::new(plan).estimate(jobs)?,
             false => Estimate::nothing("not counted: the loads of a curve follow from a search"),
@@ -268,7 +267,14 @@ struct Details {
 
 /// Reads all scenarios.
 fn load_all(args: &TestArgs, terminal: &Terminal) -> Result<(Vec<Plan>, Sources), Error> {
-    let (references, edits) = (references(&args.paths, &args.filter)?, args.laid.edits());
+    let ([references, others], edits) =
+        (references_and_others(&args.paths, &args.filter)?, args.laid.edits());
+    if !others.is_empty() {
+        terminal.note(&format!(
+            "skipped, since they have no key of a scenario: {}",
+            clean(&listed(&others))
+        ));
+    }
     let (scenarios, sources) =
         scenario::open_suite(&references, &edits, Terminal::colours_errors())?;
     let mut plans = Vec::new();
@@ -378,7 +384,12 @@ fn again(args: &TestArgs, edits: &Edits, terminal: &Terminal) -> String {
 /// The scenarios that these paths name: files, folders with all that is below them, names of the
 /// catalogue, and folders of it.
 pub(super) fn references(paths: &[String], filters: &[String]) -> Result<Vec<String>, Error> {
-    let mut found = Vec::new();
+    references_and_others(paths, filters).map(|[found, _]| found)
+}
+
+/// The same, and the TOML files in those folders that are no scenarios.
+fn references_and_others(paths: &[String], filters: &[String]) -> Result<[Vec<String>; 2], Error> {
+    let (mut found, mut others) = (Vec::new(), Vec::new());
     let built_in = catalog::built_in();
     for path in paths {
         let below = format!("{}/", path.trim_end_matches('/'));
@@ -388,8 +399,15 @@ pub(super) fn references(paths: &[String], filters: &[String]) -> Result<Vec<Str
         };
         let is_scenario =
             built_in.iter().any(|(name, _)| name.rsplit('/').next() == Some(path.as_str()));
-        if Path::new(path).is_dir() {
-            gather(Path::new(path), &mut found)?;
+        if has_results(Path::new(path)) {
+            let shown = super::quoted(path);
+            let message = format!("{shown} has stored results, and no tests");
+            return Err(Error::usage(message, format!("synod report {shown}")));
+        } else if Path::new(path).is_dir() {
+            let mut files = Vec::new();
+            gather(Path::new(path), &mut files)?;
+            others.extend(files.extract_if(.., |file| !may_be_scenario(Path::new(file))));
+            found.append(&mut files);
         } else if is_scenario || Path::new(path).is_file() || shelf().is_empty() {
             found.push(path.clone());
         } else {
@@ -404,25 +422,28 @@ pub(super) fn references(paths: &[String], filters: &[String]) -> Result<Vec<Str
         };
         return Err(Error::nothing(message, "synod list scenarios"));
     }
-    Ok(distinct(found))
+    Ok([distinct(found), others])
 }
 
 /// The scenario files of a folder and all below it, in order. What begins with `_` or `.` is for
-/// others to extend, and a test replays its own kept cases. Results and the files of other tools are left out.
+/// others to extend, and a test replays its own kept cases. Results are left out.
 fn gather(folder: &Path, found: &mut Vec<String>) -> Result<(), Error> {
     for entry in super::gather::entries(folder)? {
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
         let has_kept_cases =
             path.extension().is_some_and(|ending| ending == crate::load::case::KEPT);
-        if name.starts_with(['_', '.']) || has_kept_cases || has_results(&path) {
+        if name.starts_with(['_', '.'])
+            || name == "Cargo.toml"
+            || has_kept_cases
+            || has_results(&path)
+        {
             continue;
         }
         // A link to a folder is not followed: it may lead back.
         let kind = entry.file_type().map_err(Error::io("read", &path))?;
         if kind.is_dir() {
             gather(&path, found)?;
-        } else if path.extension().is_some_and(|ending| ending == "toml") && may_be_scenario(&path)
-        {
+        } else if path.extension().is_some_and(|ending| ending == "toml") && path.is_file() {
             // As people write it, and as annotations must name it.
             let plain = path.strip_prefix(".").unwrap_or(&path);
             found.push(plain.to_string_lossy().into_owned());
@@ -444,7 +465,8 @@ fn may_be_scenario(path: &Path) -> bool {
         "fault", "expect", "horizon", "duration",
     ];
     let read = || crate::base::text_file::read(path).ok()?.parse::<toml::Table>().ok();
-    path.is_file() && read().is_none_or(|root| KEYS.iter().any(|key| root.contains_key(*key)))
+    let is_key = |key: &String| KEYS.iter().any(|known| strsim::osa_distance(key, known) <= 1);
+    read().is_none_or(|root| root.keys().any(is_key))
 }
 
 /// Runs one scenario; the results are kept in this folder, or nowhere.

@@ -201,6 +201,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
     let label = crate::load::label::label(&point);
     let shown = clean(&scenario.name);
     terminal.note(format!("asked    run {run} of {shown}: seed {seed} {label}").trim_end());
+    super::made_on::changed_for(&point, &folder).iter().for_each(|line| terminal.warn(line));
     super::changed::warn(&folder, run, (&scenario, &point, seed), terminal)?;
     let again =
         format!("{} trace {} --run {run}{}", program(), super::quoted(name), flag_for([&point]));

@@ -23,6 +23,7 @@ use crate::base::document::read_at;
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::key;
+use crate::base::lists::push_new;
 use crate::base::sources::Sources;
 use crate::base::text_file::FORMAT;
 use crate::base::values::{argument, at, plain};
@@ -265,7 +266,16 @@ impl Case {
     fn moved(&self, key: &str, value: &Json, now: &Today) -> Option<Json> {
         match value {
             Json::Array(items) => {
-                Some(items.iter().filter_map(|it| self.moved(key, it, now)).collect())
+                let mut all = Vec::new();
+                for item in items {
+                    match node_in(item) {
+                        Some(node) => {
+                            self.successors(node, &now.hosts).for_each(|it| push_new(&mut all, it))
+                        }
+                        None => all.extend(self.moved(key, item, now)),
+                    }
+                }
+                Some(all.into())
             }
             Json::Object(table) => table
                 .iter()
@@ -277,22 +287,26 @@ impl Case {
                 }
                 _ => value.clone(),
             }),
-            Json::String(text) => match text.strip_prefix('n').and_then(|it| it.parse().ok()) {
-                Some(node) => Some(json!(self.successor(node, &now.hosts)?.to_string())),
+            _ => match node_in(value) {
+                Some(node) => self.successors(node, &now.hosts).next(),
                 None => Some(value.clone()),
             },
-            _ => Some(value.clone()),
         }
     }
 
-    /// The node that has the name of an earlier one. After a new `count` or `name`, that is a new host in its place.
-    fn successor(&self, node: usize, hosts: &[String]) -> Option<NodeId> {
-        let Some(name) = self.hosts.get(node) else { return Some(NodeId(node as u32)) };
-        let is_new = |host: &String| !self.hosts.contains(host);
-        let same = hosts.iter().position(|host| host == name);
-        let of_group = || hosts.iter().position(|host| *host == format!("{name}0"));
-        let in_place = || hosts.get(node).is_some_and(is_new).then_some(node);
-        same.or_else(of_group).or_else(in_place).map(|place| NodeId(place as u32))
+    /// The nodes that stand for an earlier one: the one with its name, the first of its group, or the one in its place.
+    /// If it was renamed while others came or went, it may be any of the new hosts.
+    fn successors(&self, node: usize, hosts: &[String]) -> impl Iterator<Item = Json> + use<> {
+        let new =
+            Vec::from_iter((0..hosts.len()).filter(|place| !self.hosts.contains(&hosts[*place])));
+        let place_of = |name: &str| hosts.iter().position(|host| host == name);
+        let known = match self.hosts.get(node) {
+            Some(name) => place_of(name).or_else(|| place_of(&format!("{name}0"))),
+            None => Some(node),
+        };
+        let in_place = (hosts.len() == self.hosts.len() && new.contains(&node)).then_some(node);
+        let places = known.or(in_place).map_or(new, |place| vec![place]);
+        places.into_iter().map(|place| json!(NodeId(place as u32).to_string()))
     }
 
     /// The scenario beside its folder, since both may have been renamed or copied. Otherwise the one that it names.
@@ -338,6 +352,36 @@ impl Case {
 struct Today {
     hosts: Vec<String>,
     start_up: Duration,
+}
+
+fn node_in(value: &Json) -> Option<usize> {
+    value.as_str()?.strip_prefix('n')?.parse().ok()
+}
+
+/// A warning for each folder of cases beside this scenario that no test replays, because its own scenario is gone.
+pub(crate) fn orphans_beside(scenario: &Path) -> Vec<String> {
+    let paths_in = |folder: &Path| {
+        let entries =
+            std::fs::read_dir(Path::new(".").join(folder)).into_iter().flatten().flatten();
+        BTreeSet::from_iter(entries.map(|entry| folder.join(entry.file_name())))
+    };
+    let is_case = |file: &PathBuf| file.extension().is_some_and(|ending| ending == "toml");
+
+    let mut warnings = Vec::new();
+    for folder in paths_in(scenario.parent().unwrap_or(Path::new(""))) {
+        let (is_kept, owner) =
+            (folder.extension().is_some_and(|it| it == KEPT), folder.with_extension("toml"));
+        // The cases of a test in Rust lie one folder deeper.
+        if is_kept
+            && folder != scenario.with_extension(KEPT)
+            && !owner.exists()
+            && paths_in(&folder).iter().any(is_case)
+        {
+            let [folder, owner] = [folder, owner].map(|path| quoted(&path.to_string_lossy()));
+            warnings.push(format!("no test replays the cases in {folder}, since {owner} is gone; rename the folder after its scenario"));
+        }
+    }
+    warnings
 }
 
 fn word_of(path: &str, value: &Settings) -> String {

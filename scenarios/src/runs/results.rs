@@ -32,6 +32,9 @@ pub const ENGINE: &str = match option_env!("SYNOD_VERSION") {
 /// The form of a manifest and of the folder around it.
 pub const SCHEMA: &str = "synod.sweep/1";
 
+/// Where results go by default.
+pub(crate) const RESULTS: &str = "results";
+
 /// The file that the folder of a sweep is known by.
 pub const MANIFEST: &str = "manifest.json";
 

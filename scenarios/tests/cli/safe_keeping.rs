@@ -23,7 +23,7 @@ files.note = "private-note {{token}}"
 const START: &str = r#". ./db.conf
 echo "starts with $2 and $LICENSE_KEY"
 if [ -e mark ] && [ "$1" = careless -o "$MODE" = careless -o -e switch ]; then echo "broken by $2"; fi
-: >mark
+: >mark >"lock-$2"
 exec sleep 9999
 "#;
 
@@ -49,7 +49,9 @@ fn files_with(folder: &Path, text: &str) -> Vec<String> {
     for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
         if path.is_dir() {
             found.extend(files_with(&path, text));
-        } else if String::from_utf8_lossy(&fs::read(&path).unwrap()).contains(text) {
+        } else if format!("{path:?}{}", String::from_utf8_lossy(&fs::read(&path).unwrap()))
+            .contains(text)
+        {
             found.push(path.file_name().unwrap().to_string_lossy().into_owned());
         }
     }
@@ -69,7 +71,10 @@ fn a_case_follows_its_scenario_and_is_always_replayed() {
     for (old, new) in [
         ("start_up = \"100ms\"", "start_up = \"30s\""),
         ("name = \"db\"", "name = \"db\"\ncount = 3"),
-        ("[[machine]]", "[[machine]]\nname = \"idle\"\ncommand = \"/bin/sleep 9999\"\n[[machine]]"),
+        (
+            "name = \"db\"",
+            "name = \"first\"\ncommand = \"/bin/sleep 9999\"\n[[machine]]\nname = \"store\"",
+        ),
     ] {
         edit(&desk, "cluster.toml", old, new);
         desk.says(replay, 10, "A kept case");
@@ -78,7 +83,9 @@ fn a_case_follows_its_scenario_and_is_always_replayed() {
     fs::create_dir(desk.path("tests")).unwrap();
     desk.put("tests/db.toml", format!("folder = \"..\"\n{}", desk.text("cluster.toml")));
     fs::remove_file(desk.path("cluster.toml")).unwrap();
-    fs::rename(desk.path("cluster.synod"), desk.path("tests/db.synod")).unwrap();
+    fs::rename(desk.path("cluster.synod"), desk.path("tests/cluster.synod")).unwrap();
+    desk.says("test tests --seeds 0..1", 20, "no test replays the cases in tests/cluster.synod");
+    fs::rename(desk.path("tests/cluster.synod"), desk.path("tests/db.synod")).unwrap();
     desk.says("test tests/db.toml --seeds 0..1", 10, "A kept case");
     desk.says("trace", 0, "`never` is violated");
 
@@ -152,7 +159,10 @@ fn no_secret_reaches_an_output() {
     run("cluster.toml vars.token=made-up-token kill=db for=1s seeds=2 --save saved.toml", 10);
     run("explain cluster.toml vars.token= made-up-token", 0);
     run("explain cluster.toml vars.token=made-up-token nonsense=1", 2);
-    run("job --env GEMINI_API_KEY=made-up-key --save job.toml --seeds 0..1 -- /usr/bin/env", 20);
+    run(
+        "job --env GEMINI_API_KEY=made-up-key --save job.toml --seeds 0..1 -- /bin/echo --api-key made-up-1 --password=made-up-2",
+        20,
+    );
     run("job --env ANTHROPIC_AUTH_TOKEN=made-up-key --save refused.toml -- /usr/bin/env", 3);
     run("replay run.trace --allow-commands", 3);
 
@@ -198,6 +208,8 @@ fn a_sweep_reuses_no_run_whose_files_have_changed() {
     desk.says(sweep, 0, "changed since the stored runs read them: db.conf");
     desk.put("switch", "");
     desk.says(sweep, 10, "changed since the stored runs read them: switch");
+    let replay = format!("replay {} --run 0 --allow-commands", first.display());
+    assert!(!desk.says(&replay, 10, "read them: db.conf, switch").out.contains("identical"));
     desk.says(&format!("report {}", first.display()), 0, "report");
     assert_eq!(fs::read_to_string(first.join("runs.csv")).unwrap().matches(",pass,").count(), 3);
 }
@@ -228,6 +240,7 @@ fn stored_results_execute_nothing_without_the_flag() {
         desk.says(line, 2, "command [\"sh\", \"node.sh\"]");
     }
     desk.says("test sent", 4, "no scenario");
+    desk.says("sent/latest", 2, "has stored results");
     assert!(!desk.path("executed").exists());
 
     desk.says("replay run.trace --allow-commands", 70, "starts");
@@ -248,6 +261,14 @@ fn a_finding_is_told_when_its_outputs_fail() {
         said.out
     );
     assert!(desk.text("junit.xml").contains("<failure"));
+
+    desk.says("raft lie=leader seeds=2", 10, "FAIL: safety violated");
+    desk.says("voting seeds=2", 74, "PASS");
+    desk.says(
+        "frontier raft --over protocol.nodes=3 --over crashes=1 --seeds 0..2",
+        74,
+        "liveness",
+    );
 
     let (reader, closed) = std::io::pipe().unwrap();
     drop(reader);
@@ -284,6 +305,9 @@ fn two_scenarios_never_share_the_folder_of_a_failure() {
     for file in ["failure/orders.log", "failure/notes.txt", "failure-2/users.log"] {
         assert!(desk.path("results/cluster").join(file).exists(), "{file}");
     }
+
+    desk.put("typo.toml", "[[machines]]\nname = \"db\"\n");
+    desk.says("test .", 3, "typo.toml");
 }
 
 #[test]

@@ -37,6 +37,9 @@ pub(super) fn write(system: &System, folder: &Path) -> io::Result<()> {
 
 /// The working directory becomes `work`, and all else stands below `root`.
 fn place(name: &Path) -> PathBuf {
+    // A name need not be UTF-8, so one without a secret stays as it is.
+    let (text, hidden) = (name.to_string_lossy(), masked(&name.to_string_lossy()));
+    let name = if hidden == text { name } else { Path::new(&hidden) };
     let parts = name.components().filter(|part| matches!(part, Component::Normal(_)));
     Path::new(if name.has_root() { "root" } else { "work" }).join(PathBuf::from_iter(parts))
 }
