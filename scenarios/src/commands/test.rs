@@ -1,5 +1,6 @@
 //! `synod test`: runs scenario files as a test suite.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::Write as _;
 use std::path::Path;
@@ -23,8 +24,8 @@ use crate::findings::evaluate::{Answer, worst};
 use crate::findings::status::Status;
 use crate::findings::sweep::forgiven;
 use crate::formats::input::listed;
-use crate::load::catalog;
 use crate::load::scenario::{self, selection};
+use crate::load::{case, catalog};
 use crate::output::dry_run::Estimate;
 use crate::output::progress;
 use crate::output::suite::{self, Suite, Tried, Wording, github, junit};
@@ -267,13 +268,19 @@ struct Details {
 
 /// Reads all scenarios.
 fn load_all(args: &TestArgs, terminal: &Terminal) -> Result<(Vec<Plan>, Sources), Error> {
-    let ([references, others], edits) =
+    let ([references, others, kept], edits) =
         (references_and_others(&args.paths, &args.filter)?, args.laid.edits());
     if !others.is_empty() {
         terminal.note(&format!(
             "skipped, since they have no key of a scenario: {}",
             clean(&listed(&others))
         ));
+    }
+    let on_disk = references.iter().chain(&kept).map(Path::new).filter(|path| path.exists());
+    for folder in BTreeSet::from_iter(on_disk.filter_map(Path::parent)) {
+        for warning in case::orphans_in(folder, &references) {
+            terminal.warn(&format!("warning: {warning}"));
+        }
     }
     let (scenarios, sources) =
         scenario::open_suite(&references, &edits, Terminal::colours_errors())?;
@@ -384,12 +391,12 @@ fn again(args: &TestArgs, edits: &Edits, terminal: &Terminal) -> String {
 /// The scenarios that these paths name: files, folders with all that is below them, names of the
 /// catalogue, and folders of it.
 pub(super) fn references(paths: &[String], filters: &[String]) -> Result<Vec<String>, Error> {
-    references_and_others(paths, filters).map(|[found, _]| found)
+    references_and_others(paths, filters).map(|[found, ..]| found)
 }
 
-/// The same, and the TOML files in those folders that are no scenarios.
-fn references_and_others(paths: &[String], filters: &[String]) -> Result<[Vec<String>; 2], Error> {
-    let (mut found, mut others) = (Vec::new(), Vec::new());
+/// The same, the TOML files in those folders that are no scenarios, and their folders of kept cases.
+fn references_and_others(paths: &[String], filters: &[String]) -> Result<[Vec<String>; 3], Error> {
+    let (mut found, mut others, mut kept) = (Vec::new(), Vec::new(), Vec::new());
     let built_in = catalog::built_in();
     for path in paths {
         let below = format!("{}/", path.trim_end_matches('/'));
@@ -405,7 +412,7 @@ fn references_and_others(paths: &[String], filters: &[String]) -> Result<[Vec<St
             return Err(Error::usage(message, format!("synod report {shown}")));
         } else if Path::new(path).is_dir() {
             let mut files = Vec::new();
-            gather(Path::new(path), &mut files)?;
+            gather(Path::new(path), &mut files, &mut kept)?;
             others.extend(files.extract_if(.., |file| !may_be_scenario(Path::new(file))));
             found.append(&mut files);
         } else if is_scenario || Path::new(path).is_file() || shelf().is_empty() {
@@ -422,31 +429,27 @@ fn references_and_others(paths: &[String], filters: &[String]) -> Result<[Vec<St
         };
         return Err(Error::nothing(message, "synod list scenarios"));
     }
-    Ok([distinct(found), others])
+    Ok([distinct(found), others, kept])
 }
 
 /// The scenario files of a folder and all below it, in order. What begins with `_` or `.` is for
-/// others to extend, and a test replays its own kept cases. Results are left out.
-fn gather(folder: &Path, found: &mut Vec<String>) -> Result<(), Error> {
+/// others to extend. Results are left out, and the folders of kept cases are listed apart.
+fn gather(folder: &Path, found: &mut Vec<String>, kept: &mut Vec<String>) -> Result<(), Error> {
     for entry in super::gather::entries(folder)? {
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
-        let has_kept_cases =
-            path.extension().is_some_and(|ending| ending == crate::load::case::KEPT);
-        if name.starts_with(['_', '.'])
-            || name == "Cargo.toml"
-            || has_kept_cases
-            || has_results(&path)
-        {
+        if name.starts_with(['_', '.']) || name == "Cargo.toml" || has_results(&path) {
             continue;
         }
         // A link to a folder is not followed: it may lead back.
         let kind = entry.file_type().map_err(Error::io("read", &path))?;
-        if kind.is_dir() {
-            gather(&path, found)?;
+        // As people write it, and as annotations must name it.
+        let plain = path.strip_prefix(".").unwrap_or(&path).to_string_lossy().into_owned();
+        if path.extension().is_some_and(|ending| ending == case::KEPT) {
+            kept.push(plain);
+        } else if kind.is_dir() {
+            gather(&path, found, kept)?;
         } else if path.extension().is_some_and(|ending| ending == "toml") && path.is_file() {
-            // As people write it, and as annotations must name it.
-            let plain = path.strip_prefix(".").unwrap_or(&path);
-            found.push(plain.to_string_lossy().into_owned());
+            found.push(plain);
         }
     }
     Ok(())

@@ -358,8 +358,8 @@ fn node_in(value: &Json) -> Option<usize> {
     value.as_str()?.strip_prefix('n')?.parse().ok()
 }
 
-/// A warning for each folder of cases beside this scenario that no test replays, because its own scenario is gone.
-pub(crate) fn orphans_beside(scenario: &Path) -> Vec<String> {
+/// A warning for each folder of cases in `parent` that no test replays, because its scenario is gone.
+pub(crate) fn orphans_in(parent: &Path, tested: &[String]) -> Vec<String> {
     let paths_in = |folder: &Path| {
         let entries =
             std::fs::read_dir(Path::new(".").join(folder)).into_iter().flatten().flatten();
@@ -368,13 +368,13 @@ pub(crate) fn orphans_beside(scenario: &Path) -> Vec<String> {
     let is_case = |file: &PathBuf| file.extension().is_some_and(|ending| ending == "toml");
 
     let mut warnings = Vec::new();
-    for folder in paths_in(scenario.parent().unwrap_or(Path::new(""))) {
+    for folder in paths_in(parent) {
         let (is_kept, owner) =
             (folder.extension().is_some_and(|it| it == KEPT), folder.with_extension("toml"));
         // The cases of a test in Rust lie one folder deeper.
         if is_kept
-            && folder != scenario.with_extension(KEPT)
             && !owner.exists()
+            && tested.iter().all(|file| Path::new(file).with_extension(KEPT) != folder)
             && paths_in(&folder).iter().any(is_case)
         {
             let [folder, owner] = [folder, owner].map(|path| quoted(&path.to_string_lossy()));

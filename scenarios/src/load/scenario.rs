@@ -48,7 +48,7 @@ use crate::team::TEAM;
 
 use listed::Listing;
 use points::{Grid, Points};
-use sections::{draws, per_year, protocol_axis, sweep, unknown_keys};
+use sections::{draws, per_year, protocol_axis, sweep, unknown_axes, unknown_keys};
 use spelling::Spelling;
 #[cfg(feature = "command-line")]
 pub(crate) use text::{as_if_in, unwritten};
@@ -487,6 +487,10 @@ fn read(
             || axes.iter().any(|axis| axis.path == path)
     };
     errors.extend(system_file::unanswered(sources, &is_given));
+    // A stored sweep opens with the axes that it was run with.
+    if !matches!(kept, Files::Kept(_)) {
+        errors.extend(unknown_axes(&root, &axes));
+    }
     panels::add_axes(&root, &mut axes);
     let sweeps = |path: &str| axes.iter().find(|axis| axis.path == path);
     if let (Some(_), Some(axis)) = (sweeps("protocol.nodes"), sweeps(grid::TOLERATES)) {

@@ -180,7 +180,7 @@ pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searc
     let mut searched = Searched {
         suite: suite(scenario, &task, &found),
         text: String::new(),
-        warnings: [found.notes.clone(), case::orphans_beside(Path::new(&scenario.shown))].concat(),
+        warnings: found.notes.clone(),
         failure: None,
     };
     if found.counterexample.is_some() || found.difference.is_some() {

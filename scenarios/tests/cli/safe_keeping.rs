@@ -85,7 +85,10 @@ fn a_case_follows_its_scenario_and_is_always_replayed() {
     fs::remove_file(desk.path("cluster.toml")).unwrap();
     fs::rename(desk.path("cluster.synod"), desk.path("tests/cluster.synod")).unwrap();
     desk.says("test tests --seeds 0..1", 20, "no test replays the cases in tests/cluster.synod");
-    fs::rename(desk.path("tests/cluster.synod"), desk.path("tests/db.synod")).unwrap();
+    fs::create_dir(desk.path("tests/old")).unwrap();
+    fs::rename(desk.path("tests/cluster.synod"), desk.path("tests/old/cluster.synod")).unwrap();
+    desk.says("test tests --seeds 0..1", 20, "the cases in tests/old/cluster.synod");
+    fs::rename(desk.path("tests/old/cluster.synod"), desk.path("tests/db.synod")).unwrap();
     desk.says("test tests/db.toml --seeds 0..1", 10, "A kept case");
     desk.says("trace", 0, "`never` is violated");
 
@@ -418,4 +421,19 @@ fn a_disk_beyond_its_limit_is_refused() {
         format!("[[machine]]\nname = \"db\"\ncommand = \"{command}\"\nmay_exit = true\n"),
     );
     desk.says("test big.toml --seeds 0..1", 3, "a simulated disk holds 1 GiB");
+}
+
+#[test]
+fn an_axis_takes_effect_or_is_refused() {
+    let desk = desk("axis-of-vars");
+    edit(&desk, "cluster.toml", "\"careless\"", "\"safe\"");
+    let safe = desk.text("cluster.toml");
+    desk.put("cluster.toml", format!("{safe}[matrix]\n\"vars.mode\" = [\"safe\", \"careless\"]\n"));
+    desk.says(&format!("test cluster.toml {KILLS}"), 10, "`never` is violated");
+    desk.says(&format!("trace {CASE}"), 0, "`never` is violated");
+    desk.says("test cluster.toml --seeds 0..1", 10, "A kept case");
+
+    desk.put("cluster.toml", format!("{safe}[matrix]\n\"var.mode\" = [\"safe\", \"careless\"]\n"));
+    desk.says("test cluster.toml", 3, "the axis `var.mode` names no setting");
+    desk.says("sweep raft --over netwrk.loss=1%,2%", 3, "`network`");
 }

@@ -160,6 +160,8 @@ fn holder_as_leader(setting: &mut Settings) {
 /// Finds the protocol, and writes what its variant, its system's flags and its system's files say as its own keys.
 pub(super) fn choose_protocol(draft: &mut Draft<Context>) -> Step {
     let Draft { root, errors, context } = draft;
+    // An axis writes its value where a file would.
+    machines::lift(root);
     context.derived.server_file = section(root, ServerFile::KEY, errors).unwrap_or_default();
     match program::protocol_of(root) {
         Ok(entry) => {

@@ -6,10 +6,10 @@ use sim_core::fault::FaultKind;
 use sim_core::settings::{Settings, Value};
 
 use super::DEFAULT_SEEDS;
-use crate::base::diagnostic::{Diagnostic, nearest};
+use crate::base::diagnostic::{Diagnostic, clean, nearest};
 use crate::base::document::{items, text_of};
 use crate::base::seeds::Seeds;
-use crate::base::setting_names::{SHORT, SHORT_IN_FILES};
+use crate::base::setting_names::{SHORT, SHORT_IN_FILES, first_step};
 use crate::load::draw::MOST_DRAWS;
 use crate::load::exclude::{self, Exclusion};
 use crate::load::grid::{self, Axis};
@@ -58,7 +58,7 @@ pub(super) fn unknown_keys(root: &Settings) -> Vec<Diagnostic> {
         fields.iter().filter(|(key, _)| !is_scenario_key(key) && !labels.contains(key.as_str()));
     strange
         .map(|(key, field)| {
-            let title = format!("unknown key `{}` at the top", crate::base::diagnostic::clean(key));
+            let title = format!("unknown key `{}` at the top", clean(key));
             let error = Diagnostic::unknown("E0107", title, field.key, key, &names);
             // On the command line it would be a plain word.
             if let Some(section) = entry.and_then(|entry| Vocabulary::of(entry).section(key)) {
@@ -80,6 +80,23 @@ pub(super) fn unknown_keys(root: &Settings) -> Vec<Diagnostic> {
         .collect()
 }
 
+/// An error for each axis that sets nothing, since all of its points would be the same.
+pub(super) fn unknown_axes(root: &Settings, axes: &[Axis]) -> Vec<Diagnostic> {
+    let of_machines = machines::KEYS.into_iter().filter(|_| machines::is_listed_in(root));
+    let mut names = Vec::from_iter(scenario_keys().chain(of_machines).chain([grid::TOLERATES]));
+    names.extend(super::listed::labels(root));
+
+    let mut errors = Vec::new();
+    for axis in axes {
+        let key = first_step(&axis.path);
+        if !names.contains(&key) && !names.contains(&axis.path.as_str()) {
+            let title = format!("the axis `{}` names no setting", clean(&axis.path));
+            errors.push(Diagnostic::unknown("E0107", title, axis.origin, key, &names));
+        }
+    }
+    errors
+}
+
 /// The keys of `[sweep]`.
 pub(super) fn sweep(
     root: &Settings,
@@ -91,7 +108,7 @@ pub(super) fn sweep(
     };
     if let Value::Table(fields) = &sweep.value {
         for (key, field) in fields.iter().filter(|(key, _)| !SWEEP_KEYS.contains(&key.as_str())) {
-            let title = format!("unknown key `{}` in [sweep]", crate::base::diagnostic::clean(key));
+            let title = format!("unknown key `{}` in [sweep]", clean(key));
             errors.push(Diagnostic::unknown("E0107", title, field.key, key, &SWEEP_KEYS));
         }
     }
