@@ -270,7 +270,7 @@ impl Case {
                 for item in items {
                     match node_in(item) {
                         Some(node) => {
-                            self.successors(node, &now.hosts).for_each(|it| push_new(&mut all, it))
+                            self.successors(node, &now.hosts).for_each(|it| push_new(&mut all, it));
                         }
                         None => all.extend(self.moved(key, item, now)),
                     }

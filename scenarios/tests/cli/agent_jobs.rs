@@ -168,7 +168,7 @@ fn no_key_reaches_a_job_or_its_results() {
     desk.says("test job.toml", 10, "overload");
     let events = desk.says("trace job.synod/result.toml --export ndjson", 0, "TCP segment of");
     assert!(!events.out.contains("secret") && !has_text(&desk.path(""), "secret"));
-    desk.says("job --env OPENAI_API_KEY=real -- /bin/true", 2, "needs no key");
+    desk.says("job --env OPENAI_API_KEY=real -- /bin/true", 3, "needs no key");
 }
 
 /// A desk with the examples, and with the SDKs that `.ci/full` installs.
