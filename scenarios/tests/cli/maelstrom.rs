@@ -189,14 +189,20 @@ fn results_move_with_their_checkout() {
     desk.synod(&["sweep", "own/it.toml", "--shard", "0/2", "-o", "own/part-0"]);
     rename("own", "other");
     let trace = "other/out/latest/failures/0/trace.trace";
-    desk.says(&format!("replay {trace}"), 10, "identical");
-    desk.says("sweep --resume other/out/latest --seeds 0..3 --no-figures", 10, "in all 3 runs");
+    desk.says(&format!("replay {trace} --allow-commands"), 10, "identical");
+    desk.says(
+        "sweep --resume other/out/latest --seeds 0..3 --no-figures --allow-commands",
+        10,
+        "in all 3 runs",
+    );
     desk.synod(&["sweep", "other/it.toml", "--shard", "1/2", "-o", "part-1"]);
     desk.says("merge other/part-0 part-1 -o merged --no-figures", 10, "2 of 2");
 
     fs::copy(desk.path(trace), desk.path("alone.trace")).expect("a copy");
-    desk.says("replay alone.trace --program-folder other", 10, "identical");
-    assert!(desk.synod(&["replay", "alone.trace"]).err.contains("--program-folder"));
+    desk.says("replay alone.trace --program-folder other --allow-commands", 10, "identical");
+    assert!(
+        desk.synod(&["replay", "alone.trace", "--allow-commands"]).err.contains("--program-folder")
+    );
 }
 
 #[test]

@@ -77,16 +77,21 @@ fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
     let found =
         desk.says(&format!("{sweep} protocol.environment=BUG=1 -o bug"), 10, "linearizability");
     desk.says("compare one/latest bug/latest", 0, "Not ranked: bug/latest violates safety");
-    let run = found.out.split_whitespace().last().expect("the next command");
-    desk.says(&format!("shrink bug/latest --run {run} --tries 3 -o small.toml"), 0, "small.toml");
+    let next = found.out.trim_end().strip_suffix(" --allow-commands").expect("the next command");
+    let run = next.split_whitespace().last().expect("its run");
+    desk.says(
+        &format!("shrink bug/latest --run {run} --tries 3 -o small.toml --allow-commands"),
+        0,
+        "small.toml",
+    );
     assert!(desk.text("small.toml").contains("folder = \"own\""));
     desk.says("run small.toml", 10, "linearizability");
 
     desk.says("trace own/store.toml --all", 0, "recovered 0 keys");
     desk.says("trace own/store.toml --save a.trace", 0, "a.trace");
-    assert!(!desk.says("replay a.trace", 0, "starts").err.contains("changed"));
+    assert!(!desk.says("replay a.trace --allow-commands", 0, "starts").err.contains("changed"));
     desk.put("own/store.py", desk.text("own/store.py") + "# edited\n");
-    desk.says("replay a.trace", 0, "changed store.py");
+    desk.says("replay a.trace --allow-commands", 0, "changed store.py");
 }
 
 #[test]
