@@ -104,7 +104,7 @@ pub struct Found {
     pub named: BTreeSet<&'static str>,
     /// The kept cases that were run.
     pub replayed: usize,
-    /// Why others were not, and the failures that are known.
+    /// What there is to say of those, and the failures that are known.
     pub notes: Vec<String>,
     /// The runs that ended in a known failure.
     pub known: u64,
@@ -227,14 +227,13 @@ fn run_on(
     task: &Task,
     interrupted: &AtomicBool,
 ) -> Result<(Found, Evidence), String> {
-    let words = task.faults.as_ref().map_or_else(|| "all".to_owned(), |words| words.join(" "));
     let request = Request {
         scenario,
         edits,
         corpus: Corpus::exclusive(&task.folder),
         first: task.first_seed,
         budget: Budget::Cases(task.runs),
-        test: Some(TestModel { kinds: kinds.as_deref(), words, known: &task.known }),
+        test: Some(TestModel { kinds: kinds.as_deref(), known: &task.known }),
     };
     let search = Search::new(&request);
     if let Some(kind) = kinds.iter().flatten().find(|kind| !search.draws(kind)) {

@@ -64,8 +64,6 @@ pub(crate) struct Request<'a> {
 pub(crate) struct TestModel<'a> {
     /// The only kinds of fault that are drawn.
     pub(crate) kinds: Option<&'a [&'a str]>,
-    /// Its faults as they were typed.
-    pub(crate) words: String,
     /// A failure with one of these texts in its message or its story does not end the search.
     pub(crate) known: &'a [String],
 }

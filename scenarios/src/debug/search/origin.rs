@@ -31,9 +31,6 @@ pub(super) struct Origin {
     pub(super) scenario: Option<String>,
     /// The violated property, or the message of a panic.
     pub(super) failure: Option<String>,
-    /// The faults of a test in Rust.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(super) faults: Option<String>,
     /// The settings that the scenario had written.
     pub(super) settings: Option<Map<String, Json>>,
     /// The digests of the real files that the nodes of a test had read, by their paths.
@@ -46,7 +43,6 @@ impl Origin {
         Self {
             scenario: Some(clean(&request.scenario.name)),
             failure: Some(failure.reason.clone()),
-            faults: request.test.as_ref().map(|test| test.words.clone()),
             settings: Some(settings_of(written)),
             files: BTreeMap::new(),
         }
@@ -74,7 +70,6 @@ impl Origin {
         Some(Self {
             scenario: Some(by_name.or(by_comment)?.to_owned()),
             failure: None,
-            faults: comment("# Faults of the test:").map(str::to_owned),
             settings: comment("# Settings of the scenario:")
                 .and_then(|line| serde_json::from_str(line).ok()),
             files: BTreeMap::new(),
@@ -159,7 +154,8 @@ mod tests {
     fn an_older_case_has_its_facts_in_comments() {
         let text = "# Shrunk from a, b, seed 1 (synod 0.1.6).\r\nnodes = 3\r\n\
                     # Settings of the scenario: {\"protocol.nodes\":3}\r\n# Faults of the test: crash\r\n";
-        let expected = json!({ "scenario": "a, b", "failure": null, "faults": "crash", "settings": { "protocol.nodes": 3 } });
+        let expected =
+            json!({ "scenario": "a, b", "failure": null, "settings": { "protocol.nodes": 3 } });
         assert_eq!(json!(Origin::read(text)), expected);
         assert_eq!(Origin::read("# Shrunk from five servers to three.\nname = \"a\""), None);
     }
@@ -168,10 +164,10 @@ mod tests {
         #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
         #[test]
-        fn the_table_is_read_as_it_was_written(text in "(?s).{0,20}", faults: Option<String>, number: i64) {
+        fn the_table_is_read_as_it_was_written(text in "(?s).{0,20}", number: i64) {
             let settings = json!({ "protocol.a": text, "protocol.b": { "c": [number] }, "workload.d": 1.0 });
             let files = BTreeMap::from([(text.clone(), "0".to_owned())]);
-            let origin = Origin { scenario: Some(text.clone()), failure: Some(text), faults, settings: settings.as_object().cloned(), files };
+            let origin = Origin { scenario: Some(text.clone()), failure: Some(text), settings: settings.as_object().cloned(), files };
             prop_assert_eq!(Origin::read(&format!("[expect]\n{}", origin.table())), Some(origin));
         }
     }

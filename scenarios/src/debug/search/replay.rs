@@ -147,13 +147,7 @@ impl Search<'_> {
         let mut replayed = Replayed::default();
         for (file, origin) in self.request.corpus.cases() {
             match self.open(&file, origin) {
-                Ok(saved) if self.is_within_model(&saved) => {
-                    self.replay_case(saved, observer, &mut replayed);
-                }
-                Ok(_) => replayed.notes.push(format!(
-                    "{} was not replayed: the test has other faults now",
-                    file.display()
-                )),
+                Ok(saved) => self.replay_case(saved, observer, &mut replayed),
                 Err(reason) => replayed.invalid.push((file, reason)),
             }
         }
@@ -285,30 +279,6 @@ impl Search<'_> {
 
     fn written_faults(&self) -> usize {
         self.request.scenario.points[0].simulation.setup().faults.len()
-    }
-
-    /// A test of closures that has narrowed its faults no longer claims to survive the others.
-    fn is_within_model(&self, saved: &Saved) -> bool {
-        let Some(test) = &self.request.test else { return true };
-        let policy = Policy::of(saved.point.entry);
-        if policy.is_slow(&saved.point) {
-            return true;
-        }
-        if policy.early_faults(&saved.point) > policy.early_faults(&self.request.scenario.points[0])
-        {
-            return false;
-        }
-
-        let could_be_drawn = self.written_faults() == 0
-            && policy.endless_faults(&saved.point) == 0
-            && saved
-                .point
-                .simulation
-                .setup()
-                .faults
-                .iter()
-                .all(|spec| self.draws(policy.name(&spec.fault)));
-        could_be_drawn || saved.origin.faults.as_ref() == Some(&test.words)
     }
 
     /// The case with one drawn crash moved to a write or a sync, for each crash and each of those. An edit to the code

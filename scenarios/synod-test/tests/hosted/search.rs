@@ -145,14 +145,14 @@ fn pauses_and_clock_faults_apply() {
 }
 
 #[test]
-fn a_kept_case_needs_its_faults_and_a_readable_file() {
+fn a_kept_case_is_replayed_under_any_faults_and_must_be_readable() {
     let once = |test: Test| test.always("one boot", |seen: &[u8]| seen.len() == 1);
     let tests =
         ["crash", "crash pause", "pause", "crash"].map(|faults| once(records_one()).faults(faults));
     let [first, wider, other, damaged] = tests;
     fails(first.runs(40), &["shrunk to: 1 node; crash n0"]);
     fails(wider.runs(0), &["A kept case"]);
-    assert_eq!(other.try_run().unwrap().replayed, 0);
+    fails(other, &["A kept case"]);
     std::fs::write(folder().join("one-boot.toml"), "<<<<<<< HEAD").unwrap();
     fails(damaged, &["one-boot.toml cannot be replayed"]);
 }
