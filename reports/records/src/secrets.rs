@@ -16,6 +16,12 @@ pub const MASK: &str = "***";
 /// A shorter value is a switch or a count, and to mask it would garble every line.
 const SHORTEST: usize = 4;
 
+/// These turn a secret on or off, as in `initdb --auth trust`.
+const SWITCHES: [&str; 4] = ["true", "false", "none", "trust"];
+
+/// How the name of a placeholder begins that stands for a variable of the caller, as in `{{env.TOKEN}}`.
+pub const OF_CALLER: &str = "env.";
+
 /// Any part of a secret with so many bytes is masked, because packets, lines and quotations cut it.
 const PART: usize = 8;
 
@@ -81,7 +87,8 @@ fn words_of(name: &str) -> Vec<String> {
 pub fn is_secret(name: &str, value: &str) -> bool {
     let words = words_of(name);
     let marks = |word: &String| {
-        WORDS.contains(&word.as_str()) || ENDINGS.iter().any(|ending| word.ends_with(ending))
+        WORDS.contains(&word.as_str())
+            || ENDINGS.iter().any(|ending| word.ends_with(ending) || is_slip_for(word, ending))
     };
     let is_about = words.last().is_some_and(|last| ABOUT.contains(&last.as_str()));
     words.iter().any(marks)
@@ -90,8 +97,18 @@ pub fn is_secret(name: &str, value: &str) -> bool {
         && can_be_masked(value)
 }
 
+/// Whether a letter is missing, or has changed places with the next. The error for such a name would quote its value.
+fn is_slip_for(word: &str, meant: &str) -> bool {
+    (1..meant.len()).any(|place| {
+        let (mut shorter, mut swapped) = (Vec::from(meant), Vec::from(meant));
+        shorter.remove(place);
+        swapped.swap(place - 1, place);
+        word.as_bytes() == shorter || word.as_bytes() == swapped
+    })
+}
+
 fn can_be_masked(value: &str) -> bool {
-    value.len() >= SHORTEST && value.parse::<bool>().is_err()
+    value.len() >= SHORTEST && !SWITCHES.contains(&value)
 }
 
 /// Notes that a user refers to this variable of the environment.
@@ -249,11 +266,11 @@ mod tests {
 
     #[test]
     fn a_name_marks_a_secret() {
-        let secrets = "token LICENSE_KEY PGPASSWORD apiKey AWS_SECRET_ACCESS_KEY etc/tls.key MYSQL_PWD API_KEY_2";
+        let secrets = "token LICENSE_KEY PGPASSWORD apiKey AWS_SECRET_ACCESS_KEY etc/tls.key MYSQL_PWD API_KEY_2 tokn db_pasword secert";
         for name in secrets.split(' ') {
             assert!(is_secret(name, "made-up"), "{name}");
         }
-        for name in "mode PWD MAX_TOKENS KEY_FILE keys MONKEY AUTH_MODE passes".split(' ') {
+        for name in "mode PWD MAX_TOKENS KEY_FILE keys MONKEY AUTH_MODE passes taken".split(' ') {
             assert!(!is_secret(name, "made-up"), "{name}");
         }
         assert!(!is_secret("USE_TOKEN", "1") && !is_secret("USE_TOKEN", "true"));

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use records::secrets;
-use serde_json::{Map, Value as Json, json};
+use serde_json::{Value as Json, json};
 
 use crate::arguments::{Format, TestArgs, ThreadArgs};
 use crate::base::diagnostic::quoted;
@@ -14,7 +14,7 @@ use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
 use crate::debug::shrink::in_toml;
-use crate::load::as_written::FROM_ENV;
+use crate::load::as_written::{self, FROM_ENV};
 use crate::load::program::seen_from;
 use crate::load::scenario;
 use crate::runs::results::slug;
@@ -127,35 +127,21 @@ fn text(args: &JobArgs, file: &Path) -> Result<String, Error> {
     if let Some(team) = &args.team {
         text += &in_toml("team", &json!(seen_from(file, team)));
     }
-    let (command, secrets) = command(&args.program);
-    if !secrets.is_empty() {
-        text += &format!("\n{}", in_toml("vars", &secrets.into()));
-    }
-    text += &format!("\n{}", in_toml("job", &table(args, &command)?));
+    text += &format!("\n{}", in_toml("job", &table(args, &command(&args.program))?));
     for url in &args.tool {
         text += &format!("\n[[tool]]\n{}", in_toml("url", &json!(url)));
     }
     Ok(text)
 }
 
-/// The words of a program, and the variables that stand for the values of flags such as `--api-key`.
-fn command(program: &[String]) -> (Vec<String>, Map<String, Json>) {
-    let (mut words, mut vars, mut before) = (Vec::new(), Map::new(), "");
+/// The words of a program, with placeholders for the values of flags such as `--api-key`.
+fn command(program: &[String]) -> Vec<String> {
+    let (mut words, mut before) = (Vec::new(), "");
     for word in program {
-        let own = word.split_once('=').filter(|_| word.starts_with('-'));
-        let (flag, value) = own.unwrap_or((before, word));
-        let is_value =
-            flag.starts_with('-') && !value.starts_with('-') && !Path::new(value).exists();
-        if is_value && secrets::is_secret(flag, value) {
-            let variable = secrets::set_aside(flag, value);
-            words.push(format!("{}{{{{{variable}}}}}", &word[..word.len() - value.len()]));
-            vars.insert(variable.clone(), json!({ FROM_ENV: variable }));
-        } else {
-            words.push(escaped(word));
-        }
-        before = if own.is_some() { "" } else { word };
+        words.push(as_written::without_secrets(before, &escaped(word)));
+        before = word;
     }
-    (words, vars)
+    words
 }
 
 /// A word of the shell has no placeholders.
@@ -190,7 +176,7 @@ fn table(args: &JobArgs, program: &[String]) -> Result<Json, Error> {
             Some(value) if secrets::is_secret(name, value) => {
                 json!({ FROM_ENV: secrets::set_aside(name, value) })
             }
-            Some(value) => json!(escaped(value)),
+            Some(value) => json!(as_written::without_secrets("", &escaped(value))),
         };
     }
     Ok(job)

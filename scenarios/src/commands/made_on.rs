@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use records::secrets;
+use records::secrets::{self, OF_CALLER};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use sim_core::digest::Digest;
@@ -148,6 +148,7 @@ pub(super) fn unknown(points: &[Point]) -> Option<String> {
         match value {
             Json::Object(table) => table.contains_key(FROM_ENV) || table.values().any(has_secret),
             Json::Array(items) => items.iter().any(has_secret),
+            Json::String(text) => text.replace(' ', "").contains(&format!("{{{{{OF_CALLER}")),
             _ => false,
         }
     }
@@ -176,28 +177,47 @@ pub(super) fn changed_files(
     (!names.is_empty()).then(|| names.join(", "))
 }
 
-/// A line for each shard that was made on something else than an earlier one.
-pub(super) fn differences(folders: &[PathBuf]) -> Vec<String> {
+/// Returns a line for each shard that was made on another kind of machine than an earlier one.
+///
+/// # Errors
+/// When two shards have read different files under one name. Their runs are then those of two systems.
+pub(super) fn differences(folders: &[PathBuf]) -> Result<Vec<String>, Error> {
     let files = files_in(folders);
     let mut shards = Vec::from_iter(files.iter().filter_map(|file| Some((file, read(file)?))));
-    // The listing of a working directory differs by the folders of the shards themselves.
-    shards.iter_mut().for_each(|(_, shard)| shard.files.retain(|name, _| !name.ends_with("/.")));
+    // The listing of a working directory differs by the folders of the shards themselves, and the loader's cache by
+    // whatever else is installed. The libraries that it leads to are compared.
+    let counts = |name: &String| !name.ends_with("/.") && !name.ends_with("/ld.so.cache");
+    shards.iter_mut().for_each(|(_, shard)| shard.files.retain(|name, _| counts(name)));
 
     let mut lines = Vec::new();
     for (place, (file, own)) in shards.iter().enumerate() {
-        lines.extend(shards[..place].iter().find_map(|(earlier_file, earlier)| {
+        let mut line = None;
+        for (earlier_file, earlier) in &shards[..place] {
+            let both = format!("the shards of {} and {}", earlier_file.display(), file.display());
+            if let Some(names) = changed_files(&own.files, &earlier.files) {
+                return Err(Error::usage(
+                    format!(
+                        "{both} have not tested the same system, since these real files differ: {names}"
+                    ),
+                    "the command of one of these shards again, with the files of the other; then merge",
+                ));
+            }
+
             let unlike = |what: &str, own: &String, other: &String| {
                 (own != other).then(|| format!("the {what} ({} and {})", clean(other), clean(own)))
             };
             let parts = [
                 unlike("kernel", &own.kernel, &earlier.kernel),
                 unlike("processor", &own.processor, &earlier.processor),
-                changed_files(&own.files, &earlier.files).map(|names| format!("the files {names}")),
             ];
             let parts = Vec::from_iter(parts.into_iter().flatten()).join("; ");
-            let [one, other] = [earlier_file, file].map(|it| it.display());
-            (!parts.is_empty()).then(|| format!("the shards of {one} and {other} differ in {parts}. Their runs may not be comparable"))
-        }));
+            if line.is_none() && !parts.is_empty() {
+                line = Some(format!(
+                    "{both} differ in {parts}. A run of one may not repeat on the other"
+                ));
+            }
+        }
+        lines.extend(line);
     }
-    lines
+    Ok(lines)
 }

@@ -40,6 +40,7 @@ pub(crate) fn merge(
         folders.extend(sweeps_in(dir)?);
     }
     let (mut recipe, ids) = common(&folders)?;
+    let differences = super::made_on::differences(&folders)?;
     let mut plan = recipe.plan_in(&folders[0], None)?;
     let name = results::folder_name(&plan);
     recipe.id = free_id(&args.out, &name, &recipe, &folders)?;
@@ -53,7 +54,7 @@ pub(crate) fn merge(
     let others = folders.iter().zip(ids).filter(elsewhere);
     let others = others.map(|(dir, id)| (results::parts_of(dir), id)).collect();
     terminal.note(&title(&plan));
-    super::made_on::differences(&folders).iter().for_each(|line| terminal.warn(line));
+    differences.iter().for_each(|line| terminal.warn(line));
     super::made_on::copy(&folders, &folder)?;
     let jobs = super::threads::jobs(None, terminal);
     let job = SweepJob { plan: &plan, recipe: &recipe, folder: &folder, shard: None, jobs, others };

@@ -5,8 +5,11 @@
 
 use std::ffi::OsString;
 use std::ops::Range;
+use std::path::Path;
+use std::sync::LazyLock;
 
-use records::secrets;
+use records::secrets::{self, OF_CALLER};
+use regex_lite::{Captures, Regex};
 use serde_json::json;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
@@ -23,6 +26,8 @@ enum Role<'a> {
     Named(&'a str),
     /// A text `NAME=value`.
     Assignment,
+    /// A line, or one of the words in a list.
+    Command,
     Text,
 }
 
@@ -33,9 +38,12 @@ fn role(path: &[String]) -> Option<Role<'_>> {
             Some(Role::Named(name))
         }
         [.., "environment"] => Some(Role::Assignment),
-        [.., "command" | "prepare"]
-        | [.., "commands", _]
-        | [.., "script", "question" | "agent" | "answer" | "wrong"] => Some(Role::Text),
+        [.., "machine" | "job" | "client", "command" | "prepare"] | [.., "commands", _] => {
+            Some(Role::Command)
+        }
+        [.., "command"] | [.., "script", "question" | "agent" | "answer" | "wrong"] => {
+            Some(Role::Text)
+        }
         _ => None,
     }
 }
@@ -58,7 +66,7 @@ fn reference(role: Role<'_>, value: &str) -> Option<String> {
     let (name, value) = match role {
         Role::Named(name) => (name, value),
         Role::Assignment => value.split_once('=')?,
-        Role::Text => return None,
+        Role::Command | Role::Text => return None,
     };
     if !secrets::is_secret(name, value) || value.contains("{{") {
         return None;
@@ -70,6 +78,51 @@ fn reference(role: Role<'_>, value: &str) -> Option<String> {
     })
 }
 
+/// A word of a command with placeholders for the secrets in it. `before` is the word before it in a list.
+pub(crate) fn without_secrets(before: &str, text: &str) -> String {
+    static SETTING: LazyLock<Regex> = LazyLock::new(|| {
+        let value = r#"(?:"([^"]*)"|'([^']*)'|([^\s"'-][^\s"']*))"#;
+        Regex::new(&format!(r#"(?:^|[\s"'])(-[\w.-]+(?:=|\s+)|[A-Z][A-Z_0-9]*=){value}"#))
+            .expect("the pattern is valid")
+    });
+    let placeholder = |name: &str, value: &str| {
+        let is_secret = secrets::is_secret(name, value)
+            && !value.contains("{{")
+            && !value.contains('$')
+            && !Path::new(value).exists();
+        is_secret.then(|| format!("{{{{{OF_CALLER}{}}}}}", secrets::set_aside(name, value)))
+    };
+
+    let follows_flag = before.starts_with('-') && !before.contains(['=', ' ']);
+    if follows_flag
+        && !text.starts_with('-')
+        && let Some(whole) = placeholder(before, text)
+    {
+        return whole;
+    }
+
+    let (mut changed, mut done) = (String::new(), 0);
+    for setting in SETTING.captures_iter(text) {
+        let value = setting.iter().skip(2).flatten().next().expect("one form has matched");
+        if let Some(new) = placeholder(&setting[1], value.as_str()) {
+            changed.extend([&text[done..value.start()], &new]);
+            done = value.end();
+        }
+    }
+    in_address(&(changed + &text[done..]))
+}
+
+/// A text with a placeholder for each password in an address, such as `postgres://app:PASSWORD@db`.
+fn in_address(text: &str) -> String {
+    static ADDRESS: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"(://[^\s:/@]*:)([^\s/@"'{$]{4,})@"#).expect("the pattern is valid")
+    });
+    let replaced = ADDRESS.replace_all(text, |parts: &Captures<'_>| {
+        format!("{}{{{{{OF_CALLER}{}}}}}@", &parts[1], secrets::set_aside("password", &parts[2]))
+    });
+    replaced.into_owned()
+}
+
 /// Whether a program would get these very characters if they were read as a number.
 fn survives_as_number(written: &str) -> bool {
     match written.parse::<i64>() {
@@ -79,6 +132,16 @@ fn survives_as_number(written: &str) -> bool {
             written.contains('.') && written.parse().is_ok_and(is_same)
         }
     }
+}
+
+/// `None` if the text at this path has no secret among other things, or cannot have placeholders.
+fn with_placeholders(path: &[String], before: &str, text: &str) -> Option<String> {
+    let hidden = match role(path)? {
+        Role::Command => without_secrets(before, text),
+        Role::Named(_) => in_address(text),
+        Role::Assignment | Role::Text => return None,
+    };
+    (hidden != text).then_some(hidden)
 }
 
 /// A single value, with its path.
@@ -106,14 +169,23 @@ fn rewritten(text: &str, path: &[String], value: &Spanned<DeValue<'_>>) -> Strin
         value.get_ref().as_str().into_iter().for_each(secrets::reserve);
     }
 
-    let (mut changed, mut done) = (String::new(), 0);
+    for text in leaves.iter().filter_map(|(_, value)| value.get_ref().as_str()) {
+        let variables = text.split(OF_CALLER).skip(1).filter_map(|rest| rest.split_once('}'));
+        variables.for_each(|(variable, _)| secrets::reserve(variable.trim()));
+    }
+
+    let (mut changed, mut done, mut word_before) = (String::new(), 0, "");
     for (path, value) in &leaves {
         let (Range { start, end }, value) = (value.span(), value.get_ref());
         let (Some(role), Some(written)) = (role(path), text.get(start..end)) else { continue };
-        let new = match (reference(role, value.as_str().unwrap_or(written)), value) {
-            (Some(table), _) => {
-                let lines = "\n".repeat(written.matches('\n').count());
-                table.replacen('{', &format!("{{{lines}"), 1)
+        let (read, breaks) = (value.as_str().unwrap_or(written), written.matches('\n').count());
+        let before = std::mem::replace(&mut word_before, read);
+        let new = match (reference(role, read), value) {
+            (Some(table), _) => table.replacen('{', &format!("{{{}", "\n".repeat(breaks)), 1),
+            (None, _) if let Some(hidden) = with_placeholders(path, before, read) => {
+                // A backslash at the end of a line joins it to the next.
+                let (quoted, joints) = (json!(hidden).to_string(), "\\\n".repeat(breaks));
+                format!("\"\"{}{joints}\"\"\"", &quoted[..quoted.len() - 1])
             }
             (None, DeValue::String(_) | DeValue::Boolean(_)) => continue,
             (None, _) if survives_as_number(written) => continue,
@@ -146,7 +218,15 @@ fn item(path: &[String], text: &str) -> String {
     {
         return rewritten(text, path, &value);
     }
-    let Some(role) = role(path) else { return text.to_owned() };
+    let Some(role) = role(path) else {
+        // The error for a mistyped table, as in `var.token=…`, would quote the value.
+        return match path {
+            [table, .., name] if table != "protocol" && table != "expect" => {
+                reference(Role::Named(name), text).unwrap_or(text.to_owned())
+            }
+            _ => text.to_owned(),
+        };
+    };
 
     // Otherwise the short form would take `10min` for a time, and `a;b` for a list.
     let begins_like_number = text.starts_with(|it: char| it.is_ascii_digit() || "+-".contains(it));
@@ -155,6 +235,7 @@ fn item(path: &[String], text: &str) -> String {
         || ["inf", "nan"].contains(&text);
     match reference(role, text) {
         Some(table) => table,
+        None if let Some(hidden) = with_placeholders(path, "", text) => inline(&json!(hidden)),
         None if is_changed && matches!(role, Role::Named(_)) => inline(&json!(text)),
         None => text.to_owned(),
     }
@@ -229,6 +310,7 @@ mod tests {
                 "machine[0].env.WORD_TOKEN=made=up",
                 r#"machine[0].env.WORD_TOKEN={from_env="WORD_TOKEN"}"#,
             ),
+            ("var.lost_key=made-up", r#"var.lost_key={from_env="LOST_KEY"}"#),
             ("vars={inner_key='made-up'}", r#"vars={inner_key={from_env="INNER_KEY"}}"#),
         ] {
             assert_eq!(word(typed, false), read);
@@ -247,6 +329,31 @@ mod tests {
         assert!(!file("env.BARE_TOKEN = made-up\n".to_owned()).contains("made-up"));
     }
 
+    #[test]
+    fn a_secret_among_other_words_becomes_a_placeholder() {
+        for (written, read) in [
+            ("'x -v --a-token made-up -n 1'", "x -v --a-token {{env.A_TOKEN}} -n 1"),
+            ("'''\nx\n --b-key=\"made up\"'''", "x\n --b-key=\"{{env.B_KEY}}\""),
+            ("['x', '--c-key', 'made up']", "{{env.C_KEY}}"),
+            ("['sh', '-c', 'D_KEY=made-up x']", "D_KEY={{env.D_KEY}} x"),
+            ("'x pg://app:made-up@db/a'", "x pg://app:{{env.PASSWORD}}@db/a"),
+            (
+                "'x --auth trust --key {{key}} --key-file abcd'",
+                "x --auth trust --key {{key}} --key-file abcd",
+            ),
+        ] {
+            let text = format!("[job]\ncommand = {written}\n");
+            let changed = file(text.clone());
+            assert_eq!(changed.lines().count(), text.lines().count());
+
+            let command = &changed.parse::<toml::Table>().unwrap()["job"]["command"];
+            assert_eq!(
+                command.as_array().map_or(command, |it| it.last().unwrap()).as_str(),
+                Some(read)
+            );
+        }
+    }
+
     proptest! {
         #![proptest_config(crate::formats::input::seeded())]
 
@@ -262,7 +369,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_keeps_its_lines(text in r#"(vars\.|any_key|[=\[\]{},"'\n é]|1\.50|''')*"#) {
+        fn any_text_keeps_its_lines(text in r#"(vars\.|any_key|job\.command=|--key abcd|[=\[\]{},"'\n é]|1\.50|''')*"#) {
             prop_assert_eq!(file(text.clone()).lines().count(), text.lines().count());
             word(&text, false);
         }

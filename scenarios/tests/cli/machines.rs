@@ -332,6 +332,13 @@ fn threads_and_shards_change_no_run_and_stored_results_execute_nothing() {
     fs::remove_file(desk.path("machines.py")).unwrap();
     let made_on = fs::read_dir(desk.path("part2/latest")).unwrap().map(|it| it.unwrap().path());
     let made_on = made_on.into_iter().find(|it| it.to_string_lossy().contains("made-on")).unwrap();
+    let mut record: serde_json::Value =
+        serde_json::from_slice(&fs::read(&made_on).unwrap()).unwrap();
+    record["files"]["machines.py"] = "other".into();
+    fs::write(&made_on, record.to_string()).unwrap();
+    desk.says("merge part1/latest part2/latest -o both", 2, "files differ: machines.py");
+    assert!(!desk.path("both").exists());
+
     fs::write(made_on, r#"{"kernel":"2.6"}"#).unwrap();
 
     desk.says("merge part1/latest part2/latest -o both", 0, "differ in the kernel");

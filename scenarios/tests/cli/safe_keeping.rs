@@ -162,6 +162,8 @@ fn no_secret_reaches_an_output() {
     run("cluster.toml vars.token=made-up-token kill=db for=1s seeds=2 --save saved.toml", 10);
     run("explain cluster.toml vars.token= made-up-token", 0);
     run("explain cluster.toml vars.token=made-up-token nonsense=1", 2);
+    run("test cluster.toml vars.tokn=made-up-token", 3);
+    run("test cluster.toml var.token=made-up-token", 3);
     run(
         "job --env GEMINI_API_KEY=made-up-key --save job.toml --seeds 0..1 -- /bin/echo --api-key made-up-1 --password=made-up-2",
         20,
@@ -180,6 +182,20 @@ fn no_secret_reaches_an_output() {
     }
     let summary = desk.text("summary.md");
     assert!(summary.contains("\n\nFound in run") && !summary.contains('\u{fffd}'), "{summary}");
+}
+
+#[test]
+fn a_secret_in_a_command_reaches_only_its_program() {
+    let desk = Desk::new("secret_in_command");
+    let text = "never = ['got --password=made-up-word$']\n[[machine]]\nname = 'db'\ncommand = '/bin/echo got --password=made-up-word'\n";
+    desk.put("cluster.toml", text.replace("made-up-word$", "m.de-up-w.rd$"));
+    let said = desk.says("test cluster.toml", 10, "got --password=***");
+    assert!(!format!("{said:?}").contains("made-up"));
+    desk.says("sweep cluster.toml seeds=1 -o kept", 10, "");
+    assert_eq!(files_with(&desk.path(""), "made-up"), ["cluster.toml"]);
+
+    desk.put("cluster.toml", text.replace("=made-up-word'", "={{ env.NEVER_SET }}'"));
+    desk.says("test cluster.toml", 3, "the environment lacks NEVER_SET");
 }
 
 #[test]

@@ -156,7 +156,7 @@ impl Cluster {
         }
 
         let unset = BTreeSet::from_iter(
-            texts.iter().chain(self.keys.vars.values()).filter_map(Scalar::unset),
+            texts.iter().chain(self.keys.vars.values()).flat_map(Scalar::unset),
         );
         if unset.is_empty() { Ok(()) } else { Err(secrets::unset(&Vec::from_iter(unset))) }
     }

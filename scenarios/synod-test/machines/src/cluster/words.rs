@@ -29,11 +29,28 @@ pub(crate) struct Outside {
 }
 
 impl Scalar {
-    /// Its variable, if that is not set.
-    pub(super) fn unset(&self) -> Option<&str> {
-        let Self::Outside(Outside { from_env }) = self else { return None };
-        secrets::value(from_env).is_none().then_some(from_env)
+    /// The variables of the caller that it needs, and that are not set.
+    pub(super) fn unset(&self) -> Vec<&str> {
+        let mut variables = Vec::new();
+        match self {
+            Self::Outside(Outside { from_env }) => variables.push(from_env.as_str()),
+            Self::Text(text) => {
+                for piece in pieces(text) {
+                    if let Piece::OfCaller(variable) = piece {
+                        variables.push(variable);
+                    }
+                }
+            }
+            _ => {}
+        }
+        variables.retain(|variable| secrets::value(variable).is_none());
+        variables
     }
+}
+
+/// Stored results open without their secrets. Only a run needs them.
+fn of_caller(variable: &str) -> String {
+    secrets::value(variable).unwrap_or(secrets::MASK.to_owned())
 }
 
 impl fmt::Display for Scalar {
@@ -43,10 +60,7 @@ impl fmt::Display for Scalar {
             Self::Integer(number) => number.fmt(f),
             Self::Float(number) => number.fmt(f),
             Self::Bool(truth) => truth.fmt(f),
-            // Stored results open without their secrets. Only a run needs them.
-            Self::Outside(Outside { from_env }) => {
-                secrets::value(from_env).as_deref().unwrap_or(secrets::MASK).fmt(f)
-            }
+            Self::Outside(Outside { from_env }) => of_caller(from_env).fmt(f),
         }
     }
 }
@@ -191,6 +205,7 @@ impl Values {
         for piece in pieces(text) {
             match piece {
                 Piece::Text(text) => filled += text,
+                Piece::OfCaller(variable) => filled += &of_caller(variable),
                 Piece::Placeholder { name, written } => match self.0.get(name) {
                     Some(value) => filled += value,
                     // Stored results may have this as plain text, and must open. It is refused before a run.
@@ -214,6 +229,7 @@ pub(super) fn without_value<'a>(name: &str, known: impl Iterator<Item = &'a str>
 enum Piece<'a> {
     Text(&'a str),
     Placeholder { name: &'a str, written: &'a str },
+    OfCaller(&'a str),
 }
 
 /// A backslash makes the two braces after it plain text. So is whatever is no name, such as `{{ .IP }}` of Go.
@@ -222,6 +238,8 @@ fn pieces(mut text: &str) -> Vec<Piece<'_>> {
     while let Some(start) = text.find("{{") {
         let (before, inside) = (&text[..start], &text[start + 2..]);
         let name = inside.trim_start_matches(' ');
+        let variable = name.strip_prefix(secrets::OF_CALLER);
+        let name = variable.unwrap_or(name);
         let (name, after) = name.split_at(name.find(|it| !is_of_name(it)).unwrap_or(name.len()));
         let rest = after.trim_start_matches(' ').strip_prefix("}}").filter(|_| !name.is_empty());
 
@@ -229,6 +247,10 @@ fn pieces(mut text: &str) -> Vec<Piece<'_>> {
             (Some(before), _) => {
                 pieces.extend([Piece::Text(before), Piece::Text("{{")]);
                 inside
+            }
+            (None, Some(rest)) if variable.is_some() => {
+                pieces.extend([Piece::Text(before), Piece::OfCaller(name)]);
+                rest
             }
             (None, Some(rest)) => {
                 let written = &text[start..text.len() - rest.len()];
