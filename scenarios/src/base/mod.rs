@@ -2,6 +2,7 @@
 
 pub(crate) mod lists;
 pub mod error;
+pub(crate) mod status;
 pub mod registry;
 pub mod stopwatch;
 pub(crate) mod pool;

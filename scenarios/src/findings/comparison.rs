@@ -13,10 +13,10 @@ use reports::stats::{
 use serde_json::Value as Json;
 use sim_core::meaning::Better;
 
-use super::status::Status;
 use crate::base::key;
 use crate::base::lists::distinct;
 use crate::base::registry::{self, kind_of_answer};
+use crate::base::status::Status;
 use crate::load::expect::Stat;
 use crate::load::point::{Point, at};
 use crate::load::question::is_latency;

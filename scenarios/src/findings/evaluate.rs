@@ -23,8 +23,8 @@ use sim_core::time::Duration;
 pub use self::enough::undecidable;
 use self::limits::{metric, rate_would_tell, within, without_recovery};
 use self::unjudged::{judged, longer_horizon, property_text, rate_text};
-use super::status::Status;
 pub use crate::base::numbers::number;
+use crate::base::status::Status;
 use crate::load::expect::{Claim, Expectation, Share, Stat};
 use crate::load::point::Point;
 

@@ -7,9 +7,9 @@ use super::compared::{Compared, Observed};
 use super::comparison::{Row, Runs, Side, Threshold};
 use super::evaluate::watch::{LAST_ANSWER, Watch, Watched};
 use super::ranking::sample;
-use super::status::Status;
 use crate::base::numbers::spoken;
 use crate::base::registry::meaning;
+use crate::base::status::Status;
 
 /// One limit, for one side against the first, at one point.
 pub(crate) struct Held<'a> {

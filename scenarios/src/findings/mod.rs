@@ -1,7 +1,6 @@
 //! What the runs showed, as data. All statistics of a result are computed here.
 
 pub(crate) mod samples;
-pub(crate) mod status;
 pub(crate) mod loss;
 pub(crate) mod real_system;
 pub mod evaluate;

@@ -6,9 +6,9 @@ use records::outage::UNAVAILABLE;
 use reports::stats::Observation;
 
 use crate::base::numbers::{amount, and, capitalised, in_runs};
+use crate::base::status::Status;
 use crate::findings::experience::{Experience, Extent, Fact, Outage, Range, Unserved};
 use crate::findings::outage::Apart;
-use crate::findings::status::Status;
 use crate::load::label::Labels;
 
 /// Stands for any metric that is a share.

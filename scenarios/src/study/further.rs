@@ -15,8 +15,8 @@ use super::run::{Runner, Runs};
 use super::{Group, Sought, Study};
 use crate::base::error::Error;
 use crate::base::pool::pool;
+use crate::base::status::Status;
 use crate::findings::loss::FAILOVER;
-use crate::findings::status::Status;
 
 /// The coverage marks of an election without a winner, among servers and among Sentinels.
 pub(crate) const SPLIT_VOTES: [&str; 2] = [CoverageMark::SPLIT_VOTE.name, "sentinels_split"];

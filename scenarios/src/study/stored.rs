@@ -10,8 +10,8 @@ use reports::row::Point;
 use serde_json::Value as Json;
 use sim_core::outcome::Verdict;
 
+use crate::base::status::Status;
 use crate::findings::evaluate::Answer;
-use crate::findings::status::Status;
 use crate::runs::results::MANIFEST;
 
 pub(crate) struct StoredSweep {

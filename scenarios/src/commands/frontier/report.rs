@@ -10,9 +10,9 @@ use serde_json::{Value as Json, json};
 use super::search::Judged;
 use crate::arguments::FrontierArgs;
 use crate::base::error::Error;
+use crate::base::status::Status;
 use crate::base::terminal::aligned;
 use crate::commands::quoted;
-use crate::findings::status::Status;
 use crate::output::outcome::Mark;
 
 pub(super) fn object(found: &Frontier, Judged { cell, status, reason }: &Judged) -> Json {

@@ -8,7 +8,7 @@ use super::grid::{Cell, Grid, Row};
 use super::request::{Failure, Level};
 use super::screen;
 use crate::base::key;
-use crate::findings::status::Status;
+use crate::base::status::Status;
 
 fn sketch(row: &Row<'_>) -> summary::Layout {
     let point = &row.points[0];

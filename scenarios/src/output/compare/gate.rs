@@ -5,9 +5,9 @@ use serde_json::{Value as Json, json};
 
 use crate::base::diagnostic::clean;
 use crate::base::numbers::{amount, short};
+use crate::base::status::Status;
 use crate::findings::compared::Compared;
 use crate::findings::gate::{Gate, Held, STATUS};
-use crate::findings::status::Status;
 use crate::output::outcome::Mark;
 
 /// The first sentence of the comparison, which explains its exit code; `None` without `--fail-on`.

@@ -11,7 +11,7 @@ use super::lineup::Lineup;
 use super::measures::{CORRECT, SPLIT, UNDECIDED, WRONG};
 use super::search::Frontier;
 use crate::base::numbers::{amount, sampled_share};
-use crate::findings::status::Status;
+use crate::base::status::Status;
 use crate::study::figure::{Figure, RUNS_TO_RANK};
 use crate::study::result::Results;
 
