@@ -282,7 +282,7 @@ pub(crate) struct FuzzArgs {
     /// Search and shrink for this long by the clock, e.g. 10m; without --events there is no other limit.
     #[arg(long, value_name = "TIME")]
     pub(crate) max_time: Option<Duration>,
-    /// Folder for kept cases; default: that of the scenario.
+    /// Folder for kept cases; default: that of the scenario. For real programs, the folder for the logs of a failure.
     #[arg(short, long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
 }
@@ -363,6 +363,9 @@ pub(crate) struct TestArgs {
     /// Run a tenth of the seeds.
     #[arg(long)]
     pub(crate) quick: bool,
+    /// End the search and the shrinking of each file of machines after this long by the clock, e.g. 5m.
+    #[arg(long, value_name = "TIME")]
+    pub(crate) max_time: Option<Duration>,
     #[command(flatten)]
     pub(crate) laid: OverArgs,
     #[command(flatten)]

@@ -1,6 +1,5 @@
 //! The search as tests use it: those of `synod-test`, and `synod test` for a file of machines.
 
-mod progress;
 #[cfg(feature = "command-line")]
 pub(crate) mod folder;
 #[cfg(feature = "command-line")]
@@ -11,7 +10,7 @@ pub(crate) mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::AtomicBool;
 
 use records::guard::guarded;
 use sim_core::machine::Evidence;
@@ -20,14 +19,14 @@ use sim_core::simulation::Entry;
 use sim_core::time::{Duration, Time};
 use sim_core::trace::Step;
 
-use self::progress::Progress;
 use crate::base::edit::Edits;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::{pool, registry};
 use crate::debug::explanation::{self, Explanation, Record};
 use crate::debug::policy::Policy;
 use crate::debug::search::{
-    Budget, Corpus, FIRST_RUN, Finding, Observer, Report, Request, Search, Tally, TestModel,
+    Budget, Corpus, Display, FIRST_RUN, Finding, Observer, Report, Request, Search, TestModel,
+    Watch,
 };
 use crate::debug::shrink;
 use crate::load::point::Point;
@@ -44,16 +43,16 @@ pub struct Task {
     pub faults: Option<Vec<String>>,
     /// Where its cases are kept.
     pub folder: PathBuf,
-    /// The number of runs.
-    pub runs: u64,
+    /// The number of runs, in place of the budget of work.
+    pub runs: Option<u64>,
     /// The seed of the first.
     pub first_seed: u64,
     /// The real time after which shrinking ends, whatever is left of its budget.
     pub shrink_for: std::time::Duration,
     /// Hears of a failure as soon as it is saved, and of the progress of a long search.
     pub announce: fn(&str),
-    /// Called once after each run that [`Found::runs`] counts, before any other case is run.
-    pub after_run: fn(),
+    /// Called once after each run that [`Found::runs`] counts, before any other case is run. Returns what it has shown.
+    pub after_run: fn() -> Evidence,
     /// How the lines of its progress begin.
     pub name: String,
     /// A failure with one of these texts in its message or its story does not end the search.
@@ -74,11 +73,11 @@ impl Task {
             settings: Vec::new(),
             faults: None,
             folder: PathBuf::new(),
-            runs: 256,
+            runs: None,
             first_seed: 0,
             shrink_for: std::time::Duration::MAX,
             announce: |_| {},
-            after_run: || {},
+            after_run: Evidence::default,
             name: String::new(),
             known: Vec::new(),
             work: || 0,
@@ -98,16 +97,26 @@ pub struct Found {
     pub undecided: u64,
     /// Their virtual time.
     pub simulated: Duration,
-    /// For each kind of fault that a test can name, the runs in which it had an effect.
+    /// For each kind of fault that a test can name, the runs in which it reached the code.
     pub faults: BTreeMap<&'static str, u64>,
+    /// Whether those are the incidents of a job.
+    pub has_job: bool,
     /// The kinds that this test has named.
     pub named: BTreeSet<&'static str>,
     /// The kept cases that were run.
     pub replayed: usize,
     /// What there is to say of those, and the failures that are known.
     pub notes: Vec<String>,
-    /// The runs that ended in a known failure.
-    pub known: u64,
+    /// Why a search without a failure is no pass.
+    pub gaps: Vec<String>,
+    /// What its runs of machines have shown.
+    pub evidence: Evidence,
+    /// The runs with faults during the start-up, if it has one.
+    pub first_boots: Option<u64>,
+    /// The operations that have succeeded in a run without faults, and all of that run.
+    pub calm_operations: [u64; 2],
+    /// The number of the first case that it has not tried.
+    pub next: u64,
     /// Each kept case that was run, with the digests that it has recorded; see [`Task::files`].
     pub files: Vec<(PathBuf, BTreeMap<String, String>)>,
     /// A run that fails.
@@ -192,9 +201,13 @@ pub fn search(task: &Task) -> Result<Found, String> {
     let is_useful = |line: &&str| !line.contains("synod explain");
     let plain = |error: String| Vec::from_iter(error.lines().filter(is_useful)).join("\n");
     let (scenario, kinds) = words::read(task).map_err(plain)?;
-    let (found, _) = run_on((&scenario, &Edits::default()), kinds, task, &AtomicBool::new(false))
-        .map_err(plain)?;
-    Ok(found)
+    let never = AtomicBool::new(false);
+    let watch = Watch::start(&task.name, Display::Log(task.announce), None, &never);
+    let mut client = Client::new(task, &watch);
+    let subject = (&scenario, &Edits::default());
+    let report =
+        client.search(subject, kinds.as_deref(), Budget::of_test(task.runs)).map_err(plain)?;
+    Ok(client.found_in(report, &scenario, kinds.as_deref()))
 }
 
 /// Makes one run of a test with no faults but these. `changes` replace the settings with the same keys.
@@ -220,150 +233,33 @@ pub fn run_with_faults(
     Ok(guarded(scenario.points[0].simulation.as_ref(), 0))
 }
 
-/// Also returns what the runs of a file of machines have shown.
-fn run_on(
-    (scenario, edits): (&Scenario, &Edits),
-    kinds: Option<Vec<&'static str>>,
-    task: &Task,
-    interrupted: &AtomicBool,
-) -> Result<(Found, Evidence), String> {
-    let request = Request {
-        scenario,
-        edits,
-        corpus: Corpus::exclusive(&task.folder),
-        first: task.first_seed,
-        budget: Budget::Cases(task.runs),
-        test: Some(TestModel { kinds: kinds.as_deref(), known: &task.known }),
-    };
-    let search = Search::new(&request);
-    if let Some(kind) = kinds.iter().flatten().find(|kind| !search.draws(kind)) {
-        return Err(format!(
-            "the search cannot draw `{kind}`: it is outside the fault model of this test"
-        ));
-    }
-
-    let policy = Policy::of(task.entry);
-    let written = &scenario.points[0].simulation.setup().faults;
-    let mut named = BTreeSet::from_iter(kinds.iter().flatten().copied());
-    named.extend(written.iter().map(|spec| policy.name(&spec.fault)));
-
-    let has_job =
-        scenario.points[0].simulation.programs().is_some_and(|it| it.incident_kinds().is_some());
-    let faults = policy.names().filter(|_| !has_job).map(|name| (name, 0)).collect();
-    let mut client = Client {
-        task,
-        faults,
-        evidence: Evidence::default(),
-        shrinking: None,
-        is_bare: false,
-        is_saved: false,
-        progress: Progress::new(task),
-        begun: AtomicU64::new(0),
-        interrupted,
-    };
-    let Report { replayed, tally, finding, difference } = search.run(&mut client);
-    if let Some((file, reason)) = replayed.invalid.first() {
-        return Err(format!(
-            "{} cannot be replayed; correct or delete it: {reason}",
-            file.display()
-        ));
-    }
-
-    let mut notes = replayed.notes;
-    let mut counterexample = finding.map(|finding| client.counterexample(finding));
-    for saved in replayed.failing {
-        if saved.is_known {
-            notes.push(format!(
-                "{} still fails, which is known; so were {} runs that violate `{}`",
-                saved.file.display(),
-                tally.skipped.get(&saved.reason).unwrap_or(&0),
-                saved.reason
-            ));
-        } else if counterexample.is_none() {
-            counterexample = Some(Counterexample::new(
-                saved.point,
-                saved.outcome,
-                "A kept case".to_owned(),
-                Ok(saved.file),
-            ));
-        }
-    }
-    for (text, count) in &tally.known {
-        notes.push(format!("{count} of {} runs failed with {text:?}, which is known", tally.runs));
-    }
-    let found = Found {
-        known: tally.known.values().chain(tally.skipped.values()).sum(),
-        files: replayed.files,
-        runs: tally.runs,
-        undecided: tally.undecided,
-        simulated: tally.simulated,
-        faults: client.faults,
-        named,
-        replayed: replayed.count,
-        notes,
-        counterexample,
-        is_first_run_special: difference.as_ref().is_some_and(|text| text.starts_with(FIRST_RUN)),
-        difference,
-    };
-    Ok((found, client.evidence))
-}
-
+/// The client of the search of a test.
 struct Client<'a> {
     task: &'a Task,
-    faults: BTreeMap<&'static str, u64>,
-    evidence: Evidence,
+    watch: &'a Watch<'a>,
+    /// Hears of a finding before it is shrunk.
+    keeps_evidence: Option<&'a mut (dyn FnMut(&Finding) + Send + Sync)>,
     /// The real time since a finding, and the work that had been done before it.
     shrinking: Option<(Stopwatch, u64)>,
     /// Whether the finding came before any fault and operation, as when a program cannot start.
     is_bare: bool,
-    is_saved: bool,
-    progress: Progress<'a>,
-    /// The runs that have begun.
-    begun: AtomicU64,
-    interrupted: &'a AtomicBool,
 }
 
 impl Observer for Client<'_> {
-    fn may_replay(&self, file: &std::path::Path) -> bool {
-        self.progress.report(|| format!("replaying {} and its variants", file.display()));
-        !self.interrupted.load(Relaxed)
-    }
-
-    fn goes_on(&mut self, _: &Tally) -> bool {
-        !self.interrupted.load(Relaxed)
-    }
-
-    fn is_interrupted(&self) -> bool {
-        let begun = self.begun.fetch_add(1, Relaxed);
-        self.progress.report(|| format!("{begun} of {} runs", self.task.runs));
-        self.interrupted.load(Relaxed)
-    }
-
-    fn files(&self, point: &Point) -> BTreeMap<String, String> {
+    fn files(&self, point: &Point, evidence: &Evidence) -> BTreeMap<String, String> {
         let Some(programs) = point.simulation.programs() else { return (self.task.files)() };
         let digest = |name: &String| Some((name.clone(), programs.digest(name)?));
         let has_no_secret = |name: &&String| records::secrets::masked(name) == **name;
-        self.evidence.real_files.iter().filter(has_no_secret).filter_map(digest).collect()
+        evidence.real_files.iter().filter(has_no_secret).filter_map(digest).collect()
     }
 
-    fn ran(&mut self, point: &Point, outcome: &Outcome) {
-        let (policy, specs) = (Policy::of(point.entry), &point.simulation.setup().faults);
-        let effective = outcome.strikes.iter().filter(|strike| strike.changed > 0);
-        for name in
-            BTreeSet::from_iter(effective.map(|strike| policy.name(&specs[strike.fault].fault)))
-        {
-            *self.faults.entry(name).or_default() += 1;
-        }
-        if let Some(programs) = point.simulation.programs() {
-            self.evidence.add(programs.last_evidence());
-        }
-        (self.task.after_run)();
+    fn ran(&mut self) -> Evidence {
+        (self.task.after_run)()
     }
 
     fn found(&mut self, finding: &Finding) {
         self.shrinking = Some((Stopwatch::start(), (self.task.work)()));
         self.is_bare = is_bare(&finding.run.case.point, &finding.run.outcome);
-        self.is_saved = finding.kept.as_ref().is_some_and(|kept| kept.file.is_ok());
         if let Some(kept) = &finding.kept
             && let Ok(file) = &kept.file
             && !self.is_bare
@@ -383,21 +279,113 @@ impl Observer for Client<'_> {
                 file.display(),
             ));
         }
+        self.keeps_evidence.iter_mut().for_each(|keep| keep(finding));
     }
 
     fn is_stopped(&self) -> bool {
-        if self.shrinking.is_some() {
-            let saved = if self.is_saved { "is saved" } else { "cannot be saved" };
-            self.progress.report(|| format!("shrinking; the smallest case so far {saved}"));
-        }
-        self.is_bare
-            || self.is_out_of_time()
-            || self.is_out_of_work()
-            || self.interrupted.load(Relaxed)
+        self.is_bare || self.is_out_of_time() || self.is_out_of_work()
     }
 }
 
-impl Client<'_> {
+impl<'a> Client<'a> {
+    const fn new(task: &'a Task, watch: &'a Watch<'a>) -> Self {
+        Self { task, watch, keeps_evidence: None, shrinking: None, is_bare: false }
+    }
+
+    /// `kinds` are the only ones that are drawn.
+    fn search(
+        &mut self,
+        (scenario, edits): (&Scenario, &Edits),
+        kinds: Option<&[&str]>,
+        budget: Budget,
+    ) -> Result<Report, String> {
+        let request = Request {
+            scenario,
+            edits,
+            corpus: Corpus::exclusive(&self.task.folder),
+            first: self.task.first_seed,
+            budget,
+            test: Some(TestModel { kinds, known: &self.task.known }),
+        };
+        let search = Search::new(&request, self.watch);
+        if let Some(kind) = kinds.into_iter().flatten().find(|kind| !search.draws(kind)) {
+            return Err(format!(
+                "the search cannot draw `{kind}`: it is outside the fault model of this test"
+            ));
+        }
+
+        let report = search.run(self);
+        match report.replayed.invalid.first() {
+            Some((file, reason)) => Err(format!(
+                "{} cannot be replayed; correct or delete it: {reason}",
+                file.display()
+            )),
+            None => Ok(report),
+        }
+    }
+
+    /// The report in the terms of a test.
+    fn found_in(
+        &self,
+        report: Report,
+        scenario: &Scenario,
+        kinds: Option<&[&'static str]>,
+    ) -> Found {
+        let Report { replayed, tally, finding, difference, gaps, .. } = report;
+        let mut notes = replayed.notes;
+        let mut counterexample = finding.map(|finding| self.counterexample(finding));
+        for saved in replayed.failing {
+            if saved.is_known {
+                notes.push(format!(
+                    "{} still fails, which is known; so were {} runs that violate `{}`",
+                    saved.file.display(),
+                    tally.skipped.get(&saved.reason).unwrap_or(&0),
+                    saved.reason
+                ));
+            } else if counterexample.is_none() {
+                let origin = "A kept case".to_owned();
+                counterexample =
+                    Some(Counterexample::new(saved.point, saved.outcome, origin, Ok(saved.file)));
+            }
+        }
+        for (text, count) in &tally.known {
+            notes.push(format!(
+                "{count} of {} runs failed with {text:?}, which is known",
+                tally.runs
+            ));
+        }
+
+        let (point, policy) = (&scenario.points[0], Policy::of(self.task.entry));
+        let mut named = BTreeSet::from_iter(kinds.into_iter().flatten().copied());
+        named.extend(point.simulation.setup().faults.iter().map(|spec| policy.name(&spec.fault)));
+        let has_job = point.simulation.programs().is_some_and(|it| it.incident_kinds().is_some());
+        let mut faults =
+            BTreeMap::from_iter(policy.names().filter(|_| !has_job).map(|name| (name, 0)));
+        faults.extend(tally.reached());
+        Found {
+            files: replayed.files,
+            runs: tally.runs,
+            next: tally.next,
+            undecided: tally.undecided,
+            simulated: tally.simulated,
+            first_boots: (!has_job && !policy.start_up(point).is_zero())
+                .then_some(tally.first_boots),
+            calm_operations: tally.calm_operations,
+            evidence: tally.evidence,
+            has_job,
+            faults,
+            named,
+            gaps,
+            replayed: replayed.count,
+            notes,
+            counterexample,
+            is_first_run_special: difference
+                .as_ref()
+                .is_some_and(|text| text.starts_with(FIRST_RUN)),
+            difference,
+        }
+    }
+
     fn is_out_of_time(&self) -> bool {
         let limit = self.task.shrink_for.as_secs_f64();
         self.shrinking.is_some_and(|(watch, _)| watch.seconds() >= limit)
@@ -410,6 +398,13 @@ impl Client<'_> {
 
     fn counterexample(&self, Finding { run, runs, kept }: Finding) -> Counterexample {
         let mut origin = format!("Found in run {runs}");
+        // No further run is made after an interruption.
+        if self.watch.is_interrupted()
+            && let Some(kept) = kept
+        {
+            let file = kept.file.map_err(|error| error.to_string());
+            return Counterexample::new(run.case.point, run.outcome, origin, file);
+        }
         let small = kept.as_ref().and_then(|kept| shrink::kept_point(&kept.shrunk));
         let Some((kept, small)) = kept.zip(small) else {
             return Counterexample::new(
@@ -422,8 +417,8 @@ impl Client<'_> {
 
         if self.is_bare {
             origin += ", before any fault or operation";
-        } else if self.interrupted.load(Relaxed) && !kept.shrunk.is_finished {
-            origin += ", and partly shrunk until the interruption, to";
+        } else if self.watch.is_time_up() && !kept.shrunk.is_finished {
+            origin += ", and partly shrunk until --max-time, to";
         } else if self.is_out_of_time() && !kept.shrunk.is_finished {
             origin += &format!(
                 ", and partly shrunk; the clock stopped shrinking after {:?} (`shrink_for`), at",

@@ -203,6 +203,8 @@ keys! {
     LEADER_VIEWS = "protocol.leader_views": u64;
     LEADING_VOTER = "protocol.leading_voter": u64;
     LIKE = "protocol.like": Json;
+    ROUTING = "protocol.routing": Json;
+    STALLS = "protocol.stalls": bool;
     LOSES_ALL = "protocol.loses_all": bool;
     MAX_IN_SYNC = "protocol.max_in_sync": u64;
     MAX_LAG = "protocol.max_lag": Duration;

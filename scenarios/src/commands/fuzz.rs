@@ -1,14 +1,12 @@
 //! `synod fuzz`: searches for a violation within the fault model, and keeps the smallest case as a test.
 
-mod progress;
 mod summary;
 
-use std::sync::atomic::Ordering;
+use std::io::{IsTerminal as _, Write as _, stderr};
+use std::path::Path;
 
 use serde_json::{Value as Json, json};
-use sim_core::outcome::Verdict;
 
-use self::progress::Progress;
 use super::honoured::{self, Topic};
 use super::screen;
 use crate::arguments::{Format, FuzzArgs};
@@ -18,15 +16,16 @@ use crate::base::error::Error;
 use crate::base::registry::program;
 use crate::base::terminal::Terminal;
 use crate::debug::search::necessity::Necessity;
-use crate::debug::search::{Budget, Corpus, Finding, Report, Request, Search};
+use crate::debug::search::{
+    Budget, Corpus, Display, Finding, Observer, Report, Request, Search, Watch,
+};
 use crate::debug::shrink::kept_point;
-use crate::findings::evaluate::{verdict_code, worst};
 use crate::load::scenario::{self, Scenario};
+use crate::runs::results::RESULTS;
+use crate::testing::machines::Options;
 
 /// The work of a search, in events of Raft: about a minute on two cores.
 const SEARCH: u64 = 170_000_000;
-
-const INTERRUPTED: u8 = 5;
 
 /// Looks for a failure, makes it small, and keeps it beside the scenario.
 ///
@@ -38,10 +37,13 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
     let scenario = open(&names, &edits, terminal)?;
 
     let budget = match (args.events, args.max_time) {
-        (Some(events), _) => Budget::Events(events),
-        (None, None) => Budget::Work(SEARCH),
-        (None, Some(_)) => Budget::Work(u64::MAX),
+        (Some(events), _) => Budget { events, ..Budget::ENDLESS },
+        (None, None) => Budget { work: SEARCH, ..Budget::ENDLESS },
+        (None, Some(_)) => Budget::ENDLESS,
     };
+    if scenario.points[0].simulation.programs().is_some() {
+        return of_programs(args, (&scenario, &edits), budget, format, terminal);
+    }
     let corpus = Corpus::shared(&scenario, args.out.as_deref());
     let request = Request {
         scenario: &scenario,
@@ -51,23 +53,19 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
         budget,
         test: None,
     };
-    let search = Search::new(&request);
+    let (name, stopped) = (clean(&scenario.name), super::threads::interruption());
+    let watch = Watch::start(&name, display(terminal), args.max_time, &stopped);
+    let search = Search::new(&request, &watch);
 
     let pool = crate::base::pool::pool(super::threads::jobs(args.threads.jobs, terminal))?;
-    let stopped = super::threads::interruption();
-    let mut progress = Progress::new(terminal, format, args.max_time, &stopped);
-    let report = pool.install(|| search.run(&mut progress));
-    let is_time_up = progress.is_time_up();
-    progress.finish()?;
+    let mut announcer = Announcer { terminal, format, watch: &watch, printed: Ok(()) };
+    let report = pool.install(|| search.run(&mut announcer));
+    let is_time_up = watch.is_time_up();
+    announcer.printed?;
 
-    let words =
-        terminal.plain_words().map_or_else(|| screen::typed(names.iter(), &edits), str::to_owned);
-    let mut command = format!("fuzz {words}");
-    if let Some(out) = &args.out {
-        command += &format!(" -o {}", super::quoted(&out.to_string_lossy()));
-    }
+    let command = same_search(args, &edits, terminal);
     let mut notes = summary::notes(&scenario, &report, &format!("{} {command}", program()));
-    let code = exit_code(&report, stopped.load(Ordering::Relaxed));
+    let code = report.status().code();
 
     let mut necessity = Necessity::default();
     if let Some(finding @ Finding { kept: Some(kept), .. }) = &report.finding
@@ -88,10 +86,7 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
         terminal.document(&document(&report, &necessity, &notes, code))?;
     } else {
         summary::of(&report, &notes).print(terminal)?;
-        command += &format!(" --seed {}", report.tally.next);
-        command.extend(args.events.map(|events| format!(" --events {events}")));
-        command.extend(args.max_time.map(|time| format!(" --max-time {time}")));
-        screen::next(&command, terminal)?;
+        screen::next(&going_on(command, args, report.tally.next), terminal)?;
     }
 
     match report.finding.and_then(|finding| finding.kept) {
@@ -100,12 +95,117 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
     }
 }
 
+/// The search of `synod test` for a file of machines, with the budget of this command.
+fn of_programs(
+    args: &FuzzArgs,
+    (scenario, edits): (&Scenario, &Edits),
+    budget: Budget,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<u8, Error> {
+    let options = Options {
+        seeds: None,
+        extent: Some((args.seed, budget)),
+        max_time: args.max_time,
+        edits,
+        is_quick: false,
+        is_quiet: terminal.is_quiet(),
+        display: display(terminal),
+        out: args.out.as_deref().unwrap_or(Path::new(RESULTS)),
+        interrupted: &super::threads::interruption(),
+    };
+    let jobs = super::threads::jobs(args.threads.jobs, terminal);
+    let (searched, unwritten) =
+        super::machines::search(scenario, (&options, jobs), format, terminal)?;
+    unwritten.iter().for_each(|error| terminal.warn(&format!("error: {error}")));
+
+    let (suite, next) = (&searched.suite, searched.next);
+    if format == Format::Json {
+        let failure = suite.failing().next().filter(|_| suite.failures > 0).map(|case| &case.claim);
+        terminal.document(&json!({
+            "schema": "synod.fuzz/1", "runs": suite.runs, "failure": failure, "exit_code": suite.code,
+            "notes": searched.warnings, "next_seed": next, "scenario": suite.json(),
+        }))?;
+    } else if suite.failures == 0 {
+        screen::next(&going_on(same_search(args, edits, terminal), args, next), terminal)?;
+    }
+    Ok(suite.code)
+}
+
+/// Where the progress of a search goes.
+pub(super) fn display(terminal: &Terminal) -> Display {
+    if terminal.is_quiet() {
+        Display::Log(|_| {})
+    } else if stderr().is_terminal() {
+        Display::Live
+    } else {
+        Display::Log(|line| _ = writeln!(stderr(), "{line}"))
+    }
+}
+
+fn same_search(args: &FuzzArgs, edits: &Edits, terminal: &Terminal) -> String {
+    let typed = || screen::typed([&args.scenario.scenario].into_iter(), edits);
+    let mut command = format!("fuzz {}", terminal.plain_words().map_or_else(typed, str::to_owned));
+    if let Some(out) = &args.out {
+        command += &format!(" -o {}", super::quoted(&out.to_string_lossy()));
+    }
+    command
+}
+
+/// That command from the case with this number on.
+fn going_on(mut command: String, args: &FuzzArgs, next: u64) -> String {
+    command += &format!(" --seed {next}");
+    command.extend(args.events.map(|events| format!(" --events {events}")));
+    command.extend(args.max_time.map(|time| format!(" --max-time {time}")));
+    command
+}
+
+/// Tells of a finding before it is shrunk.
+struct Announcer<'a> {
+    terminal: &'a mut Terminal,
+    format: Format,
+    watch: &'a Watch<'a>,
+    /// A closed pipe must not keep a finding from being saved, so it is reported afterwards.
+    printed: Result<(), Error>,
+}
+
+impl Announcer<'_> {
+    fn announce(&mut self, finding: &Finding) -> Result<(), Error> {
+        summary::found(finding).print(self.terminal)?;
+        if let Some(kept) = &finding.kept
+            && let Ok(file) = &kept.file
+        {
+            let file = super::quoted(&file.to_string_lossy());
+            self.terminal
+                .exact(&format!("kept     {file}, a test that fails until this is fixed"))?;
+        }
+        Ok(())
+    }
+}
+
+impl Observer for Announcer<'_> {
+    fn found(&mut self, finding: &Finding) {
+        if self.format != Format::Json {
+            self.printed = self.announce(finding);
+        }
+        if !self.watch.is_time_up() {
+            self.terminal.note("shrinking it; Ctrl-C keeps the smallest case so far");
+        }
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.printed.is_err()
+    }
+}
+
 fn open(names: &[String], edits: &Edits, terminal: &Terminal) -> Result<Scenario, Error> {
     let scenario = scenario::open(names, edits, Terminal::colours_errors())?.0.pop();
     let scenario = scenario
         .filter(|it| !it.points.is_empty())
         .ok_or_else(|| Error::Internal("a scenario without points".into()))?;
-    super::machines::refuse("fuzz", &scenario.points, &scenario.reference)?;
+    if scenario.points[0].simulation.programs().is_some() {
+        return super::machines::admit(&scenario.points).map(|()| scenario);
+    }
     super::announce(&scenario, terminal);
 
     // The seeds of recorded answers are their questions. An expected property is first tried with the seeds of its test.
@@ -118,22 +218,6 @@ fn open(names: &[String], edits: &Edits, terminal: &Terminal) -> Result<Scenario
     super::note_earlier_rules(&scenario.points, terminal);
     super::repeatable(&scenario.points[0])?;
     Ok(scenario)
-}
-
-fn exit_code(report: &Report, is_interrupted: bool) -> u8 {
-    let mut codes = Vec::new();
-    for saved in report.replayed.failing.iter().filter(|saved| !saved.is_known) {
-        codes.push(verdict_code(saved.outcome.verdict));
-    }
-    match &report.finding {
-        Some(finding) => codes.push(verdict_code(finding.run.outcome.verdict)),
-        None if is_interrupted => codes.push(INTERRUPTED),
-        None => {}
-    }
-    if report.difference.is_some() {
-        codes.push(verdict_code(Verdict::Nondeterministic));
-    }
-    worst(codes)
 }
 
 fn document(report: &Report, necessity: &Necessity, notes: &[String], code: u8) -> Json {
@@ -150,6 +234,7 @@ fn document(report: &Report, necessity: &Necessity, notes: &[String], code: u8) 
         "failure": null,
         "exit_code": code,
         "notes": notes,
+        "undecided": report.gaps,
         "next_seed": tally.next,
         "within_fault_model": tally.within_model,
         "marks": tally.marks,

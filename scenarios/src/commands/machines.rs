@@ -1,16 +1,22 @@
-//! Which commands execute the programs of a scenario.
+//! Which commands execute the programs of a scenario, and their search.
 
 use serde_json::Value as Json;
+use sim_core::progress::Probe;
 
-use crate::arguments::StoredArgs;
+use crate::arguments::{Format, StoredArgs};
 use crate::base::diagnostic::{clean, quoted};
 use crate::base::error::Error;
 use crate::base::key;
 use crate::base::lists::push_new;
+use crate::base::pool::pool;
+use crate::base::terminal::Terminal;
 use crate::base::values::{inline, text};
 use crate::debug::policy::Policy;
 use crate::load::permit::{self, ALLOW, has_commands};
 use crate::load::point::Point;
+use crate::load::scenario::Scenario;
+use crate::runs::watch::watched;
+use crate::testing::machines::{self, Options, Searched};
 
 /// The same as [`admit`] for stored points. Anybody may have sent those, so their commands are shown, and need a flag.
 pub(super) fn admit_stored(points: &[Point], args: &StoredArgs) -> Result<(), Error> {
@@ -77,6 +83,34 @@ pub(super) fn admit<'a>(points: impl IntoIterator<Item = &'a Point>) -> Result<(
             })?;
     }
     Ok(())
+}
+
+/// Searches a file of machines, and tells what it finds. Also returns the errors of its outputs, which stop nothing.
+pub(super) fn search(
+    scenario: &Scenario,
+    (options, jobs): (&Options<'_>, usize),
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<(Searched, Vec<Error>), Error> {
+    let threads = pool(jobs)?;
+    let mut searched = threads.install(|| machines::search(scenario, options))?;
+    let told = match format {
+        Format::Human => terminal.exact(&searched.text),
+        Format::Markdown => {
+            terminal.out(&format!("    {}\n\n", searched.text.replace('\n', "\n    ")))
+        }
+        Format::Json => Ok(()),
+    };
+    if told.is_err() {
+        terminal.warn(&searched.text);
+    }
+
+    let mut unwritten = Vec::from_iter(told.err());
+    let write = |probes: &[Probe]| probes[0].watch(|| searched.write_folder());
+    let written = threads.install(|| watched((1, options.interrupted), &|_| {}, write));
+    unwritten.extend(written.and_then(Result::err));
+    searched.warnings.iter().for_each(|warning| terminal.warn(&format!("warning: {warning}")));
+    Ok((searched, unwritten))
 }
 
 /// For the commands that need to see inside the nodes, or need many thousands of runs.

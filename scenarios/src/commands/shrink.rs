@@ -6,6 +6,8 @@ use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 
 use super::honoured::SHRINK;
+use records::guard::guarded;
+
 use crate::arguments::{Format, ScenarioArgs, ShrinkArgs};
 use crate::base::edit::Edits;
 use crate::base::error::Error;
@@ -53,12 +55,12 @@ pub(crate) fn shrink(
         progress: &|shrunk| terminal.note(&told(&shrunk.after, shrunk.tries)),
         is_stopped: &|| stopped.load(std::sync::atomic::Ordering::Relaxed),
     };
-    let shrunk = crate::base::pool::pool(jobs)?.install(|| shrink::under(&task, rules)).map_err(
-        |outcome| {
+    let shrunk = crate::base::pool::pool(jobs)?
+        .install(|| shrink::under(&task, rules, guarded(point.simulation.as_ref(), seed)))
+        .map_err(|outcome| {
             let unmet = super::run::unmet_limits((&scenario, place), &point, &outcome);
             sound(&scenario, &outcome, !task.limits.is_empty(), &unmet)
-        },
-    )?;
+        })?;
     let is_interrupted = stopped.load(std::sync::atomic::Ordering::Relaxed);
     if is_interrupted {
         terminal.warn("interrupted: this is the smallest scenario so far, and shrinking it goes on from there");

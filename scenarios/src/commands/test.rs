@@ -213,27 +213,18 @@ fn search_all(
         let scenario = &scenario::reopen(&recorded, &details.edits, false)?.0[0];
         let options = machines::Options {
             seeds: args.seeds.as_ref(),
+            extent: None,
+            max_time: args.max_time,
             edits: &details.edits,
             is_quick: args.quick,
             is_quiet: terminal.is_quiet(),
+            display: super::fuzz::display(terminal),
             out: args.out.as_deref().unwrap_or(Path::new(RESULTS)),
             interrupted,
         };
-        let threads = pool(jobs)?;
-        let mut searched = threads.install(|| machines::search(scenario, &options))?;
-        let told = match format {
-            Format::Human => terminal.exact(&searched.text),
-            Format::Markdown => {
-                terminal.out(&format!("    {}\n\n", searched.text.replace('\n', "\n    ")))
-            }
-            Format::Json => Ok(()),
-        };
-        if told.is_err() {
-            terminal.warn(&searched.text);
-        }
-        unwritten.extend(told.err());
-        unwritten.extend(threads.install(|| searched.write_folder()).err());
-        searched.warnings.iter().for_each(|warning| terminal.warn(&format!("warning: {warning}")));
+        let (searched, errors) =
+            super::machines::search(scenario, (&options, jobs), format, terminal)?;
+        unwritten.extend(errors);
         all.push(searched);
     }
     Ok((all, unwritten))

@@ -160,7 +160,7 @@ released! {
         #[arg(long, value_name = "FILE")] junit: Option<PathBuf>,
         #[arg(long, requires = "junit")] xunit: bool,
         #[arg(long)] github: bool,
-    } [dry_run]
+    } [dry_run, max_time]
     CompareArgs {
         #[arg(required = true, value_name = "SIDE")] sides: Vec<String>,
         #[arg(long, value_name = "SCENARIO")] faults: Option<String>,

@@ -59,7 +59,7 @@ impl Policy {
             Kind::Rollback,
             Kind::DiskCorrupt,
         ],
-        on_request: &[Kind::Wipe, Kind::DiskLie, Kind::DiskFull, Kind::DiskFail],
+        on_request: &[Kind::Wipe, Kind::DiskLie],
         exits: &[KILL, RESET, STOP],
         later_settings: &[key::TEARING.path],
         sees_inside: false,

@@ -212,7 +212,7 @@ pub(crate) fn lost_quorum(point: &Point) -> Option<(u32, u32)> {
 pub(crate) fn size(targets: &Targets, point: &Point) -> Option<u32> {
     let (setup, cluster) = (point.simulation.setup(), point.simulation.setup().cluster());
     let size = |target: &Target| match target {
-        Target::Node(_) | Target::Leader => Some(1),
+        Target::Node(_) | Target::Leader | Target::Source(_) => Some(1),
         Target::Random(count) => Some(*count),
         Target::Zone(zone) => Some(setup.network.regions.get(zone)?.len() as u32),
         Target::Minority => Some(cluster.minority()),

@@ -36,7 +36,7 @@ const NOT_HELD: [&str; 5] =
     [key::FAULT.path, "protocol.incident", key::NODES.path, key::FOLDER.path, key::FILES.path];
 
 /// The keys whose times count from the start of a run.
-const MOMENTS: [&str; 4] = ["at", "until", "start", key::HORIZON.path];
+const MOMENTS: [&str; 5] = ["at", "since", "until", "start", key::HORIZON.path];
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]

@@ -28,7 +28,7 @@ pub(crate) const JOB: &str = "job";
 pub(crate) const INCIDENT: &str = "incident";
 
 /// The keys that such a file has at its top, and that belong to its protocol.
-pub(crate) const KEYS: [&str; 27] = [
+pub(crate) const KEYS: [&str; 28] = [
     "machine",
     "client",
     JOB,
@@ -56,13 +56,15 @@ pub(crate) const KEYS: [&str; 27] = [
     "loses_all",
     "stale_pages",
     "split_writes",
+    "stalls",
 ];
 
 /// The commands of a client that runs one for each operation.
-const OPERATIONS: [&str; 7] = [
+const OPERATIONS: [&str; 8] = [
     "commands.setup",
     "commands.read",
     "commands.write",
+    "commands.cas",
     "commands.add",
     "commands.enqueue",
     "commands.dequeue",

@@ -8,6 +8,7 @@ use indicatif::{HumanCount, ProgressBar, ProgressDrawTarget, ProgressState, Prog
 use records::guard::guarded;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::progress::Probe;
+use sim_core::time::Time;
 
 use super::estimate::Estimator;
 pub(crate) use super::estimate::arguments;
@@ -24,6 +25,9 @@ const TOLD: u64 = 5;
 
 /// Seconds after which a failure is worth telling before the end.
 const LONG_S: f64 = 10.0;
+
+/// Seconds after which a log says how far the first run has come.
+const FIRST_TIME_S: u64 = 5;
 
 /// Runs between two counts beside the bar: nobody reads faster.
 const RUNS_PER_MESSAGE: u64 = 32;
@@ -131,8 +135,20 @@ impl<'a> Progress<'a> {
     fn status_with<'p>(&self, estimator: Estimator<'p>) -> impl Fn(&[Probe]) + Sync + use<'a, 'p> {
         let (bar, counts) = (self.bar.clone(), Arc::clone(&self.counts));
         let Self { terminal, watch, total, on_terminal, .. } = *self;
-        let estimator = Mutex::new(estimator);
+        let (estimator, due) = (Mutex::new(estimator), AtomicU64::new(FIRST_TIME_S));
         move |probes| {
+            // One run of real programs can take minutes, and a slow boot would look like a loop.
+            let time = probes.iter().map(Probe::time).max().unwrap_or_default();
+            if counts.made.load(Ordering::Relaxed) == 0 && time > Time::ZERO {
+                let line = format!("the first run is at {:.3} s", time.as_millis_f64() / 1e3);
+                if on_terminal {
+                    bar.set_message(line);
+                } else if watch.seconds() as u64 >= due.load(Ordering::Relaxed) {
+                    due.fetch_add(LONG_S as u64, Ordering::Relaxed);
+                    terminal.note(&format!("  {line}"));
+                }
+            }
+
             let mut estimator = estimator.lock().unwrap_or_else(PoisonError::into_inner);
             let runs =
                 [counts.made.load(Ordering::Relaxed), total - counts.kept.load(Ordering::Relaxed)];

@@ -88,8 +88,11 @@ impl<'a> Reading<'a> {
         let takes_several =
             matches!(self.purpose, Purpose::Test | Purpose::Sweep) && !self.is_implied;
         for text in self.words.clone() {
-            // Each kind of fault is also a scenario, of which `test` and `sweep` take several.
-            let is_name = self.names.is_empty() || takes_several && catalog::exists(text);
+            // Each kind of fault is also a scenario, of which `test` and `sweep` take several. After a file it is that
+            // file's fault: otherwise both would pass, and the file would never have met it.
+            let follows_file = self.names.iter().any(|name| Path::new(name).is_file());
+            let is_name =
+                self.names.is_empty() || takes_several && !follows_file && catalog::exists(text);
             if Path::new(text).exists() {
                 self.arguments.quote(text);
             } else if self.arguments.read(text, is_name, &self.vocabulary) {

@@ -225,6 +225,7 @@ pub(crate) fn resolve<'a>(
                 named.extend(regions.values().filter(|nodes| nodes.contains(&leader)).flatten());
             }
             Target::Random(count) => drawn += *count as usize,
+            Target::Source(_) => drawn += 1,
             Target::Third => drawn += size.div_ceil(3) - 1,
             Target::Minority => drawn += size.div_ceil(2) - 1,
             Target::Half => drawn += size / 2,

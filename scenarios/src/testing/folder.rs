@@ -11,9 +11,14 @@ use serde_json::json;
 
 use crate::base::error::Error;
 use crate::base::text_file::{self, FORMAT};
+use crate::load::point::Point;
 use crate::load::program::seen_from;
 use crate::load::scenario::Scenario;
 use crate::runs::results::slug;
+
+/// The names of the folder of a failure, and of that of a run which was interrupted.
+pub(super) const FAILURE: &str = "failure";
+const INTERRUPTED: &str = "interrupted";
 
 const MANIFEST: &str = "failure.json";
 
@@ -63,9 +68,10 @@ fn names_in(dir: &Path) -> Vec<String> {
 }
 
 /// The folder that a scenario has below `out`, if any.
-fn existing(out: &Path, scenario: &Scenario) -> Option<(PathBuf, Manifest)> {
+fn existing(out: &Path, scenario: &Scenario, stem: &str) -> Option<(PathBuf, Manifest)> {
     let parent = out.join(slug(&scenario.name));
-    for dir in names_in(&parent).into_iter().map(|name| parent.join(name)) {
+    for name in names_in(&parent).into_iter().filter(|name| name.starts_with(stem)) {
+        let dir = parent.join(name);
         if let Some(manifest) = Manifest::read(&dir)
             && manifest.scenario == seen_from(&dir.join(MANIFEST), &scenario.shown)
         {
@@ -85,15 +91,15 @@ impl FailureFolder {
     /// The folder of this scenario without its earlier failure, or a new one: `failure`, `failure-2` and so on.
     pub(super) fn claim(
         out: &Path,
-        scenario: &Scenario,
+        (scenario, stem): (&Scenario, &str),
         case: Option<&Path>,
         seed: u64,
     ) -> Result<Self, Error> {
-        let dir = match existing(out, scenario) {
+        let dir = match existing(out, scenario, stem) {
             Some((dir, earlier)) => {
                 earlier.clear(&dir).map_err(Error::io("replace", &dir)).map(|()| dir)?
             }
-            None => create(&out.join(slug(&scenario.name)))?,
+            None => create(&out.join(slug(&scenario.name)), stem)?,
         };
         let seen = |path: &str| seen_from(&dir.join(MANIFEST), path);
         let (scenario, case) = (seen(&scenario.shown), case.map(|it| seen(&it.to_string_lossy())));
@@ -115,22 +121,49 @@ impl FailureFolder {
     }
 }
 
-fn create(parent: &Path) -> Result<PathBuf, Error> {
+fn create(parent: &Path, stem: &str) -> Result<PathBuf, Error> {
     fs::create_dir_all(parent).map_err(Error::io("create", parent))?;
-    let (mut dir, mut number) = (parent.join("failure"), 1);
+    let (mut dir, mut number) = (parent.join(stem), 1);
     while let Err(error) = fs::create_dir(&dir) {
         if error.kind() != io::ErrorKind::AlreadyExists {
             return Err(Error::io("create", dir)(error));
         }
         number += 1;
-        dir = parent.join(format!("failure-{number}"));
+        dir = parent.join(format!("{stem}-{number}"));
     }
     Ok(dir)
 }
 
 /// Removes the failure of a scenario that passes now. Its kept case can show it again.
 pub(super) fn remove(out: &Path, scenario: &Scenario) -> Result<(), Error> {
-    let Some((dir, manifest)) = existing(out, scenario) else { return Ok(()) };
+    remove_one(out, scenario, FAILURE)?;
+    remove_one(out, scenario, INTERRUPTED)
+}
+
+/// Writes what the first of these points has left of a run that was cancelled. Returns a line that says so.
+pub(crate) fn keep_cancelled<'a>(
+    out: &Path,
+    scenario: &Scenario,
+    points: impl IntoIterator<Item = &'a Point>,
+) -> Option<String> {
+    let mut all = points.into_iter().filter_map(|point| point.simulation.programs());
+    let (programs, (seed, time)) = all.find_map(|it| Some((it, it.cancelled()?)))?;
+    let written =
+        FailureFolder::claim(out, (scenario, INTERRUPTED), None, seed).and_then(|folder| {
+            let dir = folder.dir.clone();
+            folder
+                .fill(|dir| programs.export(seed, dir).map_err(Error::io("write", dir)))
+                .map(|()| dir)
+        });
+    let run = format!("the run with seed {seed} was ended at {:.3} s", time.as_millis_f64() / 1e3);
+    Some(match written {
+        Ok(dir) => format!("{run}; its logs are in {}", dir.display()),
+        Err(error) => format!("{run}, and its logs are lost: {error}"),
+    })
+}
+
+fn remove_one(out: &Path, scenario: &Scenario, stem: &str) -> Result<(), Error> {
+    let Some((dir, manifest)) = existing(out, scenario, stem) else { return Ok(()) };
     manifest.clear(&dir).map_err(Error::io("remove", &dir))?;
     // With a file of the user's, it stays the folder of this scenario.
     if names_in(&dir) == [MANIFEST] {

@@ -3,15 +3,16 @@
 use std::fs;
 use std::io::Write as _;
 use std::path::Path;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::sync::atomic::AtomicBool;
 
 use serde_json::json;
-use sim_core::machine::{Evidence, Programs};
-use sim_core::outcome::Verdict;
+use sim_core::machine::Programs;
+use sim_core::progress::Probe;
+use sim_core::time::Duration;
 
-use super::folder::{self, FailureFolder};
+use super::folder::{self, FAILURE, FailureFolder};
 use super::story::{self, Style};
-use super::{Counterexample, Found, Task, run_on, summary, words};
+use super::{Client, Counterexample, Found, Task, summary, words};
 use crate::base::diagnostic::{clean, quoted};
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
@@ -21,17 +22,18 @@ use crate::base::status::Status;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::text_file;
 use crate::debug::policy::Policy;
-use crate::findings::evaluate::{Answer, verdict_code, worst};
+use crate::debug::search::{Budget, Display, Finding, Watch};
+use crate::findings::evaluate::Answer;
 use crate::load::case::{self, KEPT};
 use crate::load::draft::provenance::Provenance;
-use crate::load::machines::incidents;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::output::screen::typed;
 use crate::output::suite::{Case, Suite};
 use crate::runs::plan::Plan;
 
-const RUNS: u64 = 100;
+/// The runs of a job. Each has other incidents, and a slow one needs them all.
+const RUNS_OF_A_JOB: u64 = 100;
 
 const STORY: &str = "story.txt";
 
@@ -42,10 +44,14 @@ processor's entropy (`rdrand`), or if it counts the rounds of a loop that waits 
 pub(crate) struct Options<'a> {
     /// The numbers of the cases, in place of those of the file.
     pub(crate) seeds: Option<&'a Seeds>,
+    /// The number of the first case, and the budget in place of that of a test.
+    pub(crate) extent: Option<(u64, Budget)>,
+    pub(crate) max_time: Option<Duration>,
     /// What it has laid over the file.
     pub(crate) edits: &'a Edits,
     pub(crate) is_quick: bool,
     pub(crate) is_quiet: bool,
+    pub(crate) display: Display,
     /// Where the folder of a failure goes.
     pub(crate) out: &'a Path,
     pub(crate) interrupted: &'a AtomicBool,
@@ -57,6 +63,8 @@ pub(crate) struct Searched {
     /// The same for people.
     pub(crate) text: String,
     pub(crate) warnings: Vec<String>,
+    /// The number of the first case that was not tried.
+    pub(crate) next: u64,
     /// The run that fails, and the folder that waits for its evidence.
     failure: Option<(Counterexample, FailureFolder)>,
 }
@@ -67,14 +75,19 @@ impl Searched {
         let Some((Counterexample { point, outcome, .. }, folder)) = self.failure.take() else {
             return Ok(());
         };
-        folder.fill(|dir| {
-            let style = Style { is_whole: true, ..style(&point, "") };
-            let (again, trace) = point.simulation.trace(outcome.seed);
-            let parts = story::of_run(&again, &trace.steps, point.simulation.setup().nodes, &style);
-            text_file::store(&dir.join(STORY), parts.join("\n\n") + "\n")?;
-            programs(&point).export(outcome.seed, dir).map_err(Error::io("write", dir))
-        })
+        folder.fill(|dir| write_evidence(&point, outcome.seed, dir))
     }
+}
+
+/// Writes the logs of a run, and then its story, which takes another run.
+fn write_evidence(point: &Point, seed: u64, dir: &Path) -> Result<(), Error> {
+    programs(point).export(seed, dir).map_err(Error::io("write", dir))?;
+
+    let probe = Probe::attached().unwrap_or_default();
+    let Some((again, trace)) = probe.watch(|| point.simulation.trace(seed)) else { return Ok(()) };
+    let style = Style { is_whole: true, ..style(point, "") };
+    let parts = story::of_run(&again, &trace.steps, point.simulation.setup().nodes, &style);
+    text_file::store(&dir.join(STORY), parts.join("\n\n") + "\n")
 }
 
 /// Whether `test` searches this scenario. A case that a search or a sweep has saved is only run.
@@ -124,20 +137,17 @@ fn task(
     if !options.is_quiet {
         task.announce = |line| _ = writeln!(std::io::stderr(), "{line}");
     }
+    let has_job = programs(point).incident_kinds().is_some();
     (task.first_seed, task.runs) = match options.seeds {
         Some(seeds) if (0..seeds.len()).any(|at| seeds.get(at) != seeds.get(0) + at) => {
             let message = "a search takes its cases in a row";
             return Err(Error::usage(message, "--seeds 100..200"));
         }
-        Some(seeds) => (seeds.get(0), seeds.len()),
-        None if options.is_quick => (0, search["runs"].as_u64().unwrap_or(RUNS).div_ceil(10)),
-        None => (0, search["runs"].as_u64().unwrap_or(RUNS)),
+        Some(seeds) => (seeds.get(0), Some(seeds.len())),
+        None => (0, search["runs"].as_u64().or(has_job.then_some(RUNS_OF_A_JOB))),
     };
 
-    // As in a test in Rust, a file that writes its faults gets no others unless it names them.
-    let written = &point.simulation.setup().faults;
-    let has_written = !written.is_empty() || !incidents(&point.resolved()).is_empty();
-    let named = texts("faults").or_else(|| has_written.then(Vec::new));
+    let named = texts("faults");
     let all = match programs(point).incident_kinds() {
         Some(kinds) => kinds.to_vec(),
         None => Vec::from_iter(Policy::of(point.entry).names()),
@@ -152,21 +162,64 @@ fn task(
         };
         kinds.push(*kind);
     }
-    task.faults = named.map(|names| {
-        names.into_iter().chain(written.iter().map(|spec| json!(spec).to_string())).collect()
-    });
-    let kinds = task.faults.is_some().then_some(kinds);
-    Ok((task, kinds))
+    Ok((task, named.map(|_| kinds)))
 }
 
 /// Replays the kept cases of a file, searches, and keeps what fails. It runs on the threads of the caller's pool.
 pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searched, Error> {
-    let (task, kinds) = task(scenario, options)?;
-    let watch = Stopwatch::start();
+    let (mut task, kinds) = task(scenario, options)?;
+    let mut budget = Budget::of_test(task.runs);
+    if options.is_quick && options.seeds.is_none() {
+        (budget.work, budget.cases) = (budget.work / 10, budget.cases.div_ceil(10));
+    }
+    options.extent.into_iter().for_each(|extent| (task.first_seed, budget) = extent);
+
+    let watch = Watch::start(&task.name, options.display, options.max_time, options.interrupted);
+    // The runs that tell a failure may outlast the time of the search, but no interruption.
+    let mut searched = None;
+    let stopwatch = Stopwatch::start();
+    crate::runs::watch::watched((1, options.interrupted), &|_| {}, |probes| {
+        let subject = (&task, kinds.as_deref(), budget);
+        probes[0].watch(|| searched = Some(search_and_tell(scenario, subject, &watch, options)))
+    });
+
+    let mut searched = searched.expect("the search was made")?;
+    searched.suite.seconds = stopwatch.seconds();
+    Ok(searched)
+}
+
+fn search_and_tell(
+    scenario: &Scenario,
+    (task, kinds, budget): (&Task, Option<&[&'static str]>, Budget),
+    watch: &Watch<'_>,
+    options: &Options<'_>,
+) -> Result<Searched, Error> {
+    // Shrinking can take many minutes. An error of this folder is told when it is written again.
+    let mut early = None;
+    let mut keep_evidence = |Finding { run, kept, .. }: &Finding| {
+        let (case, seed) =
+            (kept.as_ref().and_then(|kept| kept.file.as_deref().ok()), run.case.seed);
+        if let Ok(folder) = FailureFolder::claim(options.out, (scenario, FAILURE), case, seed) {
+            let dir = folder.dir.clone();
+            early =
+                folder.fill(|dir| write_evidence(&run.case.point, seed, dir)).ok().map(|()| dir);
+        }
+        early.iter().for_each(|dir| (task.announce)(&format!("its logs are in {}", dir.display())));
+    };
+    let mut client =
+        Client { keeps_evidence: Some(&mut keep_evidence), ..Client::new(task, watch) };
+
     let invalid =
         |text: String| Error::Invalid(format!("error: {}: {text}", clean(&scenario.shown)));
-    let (found, evidence) =
-        run_on((scenario, options.edits), kinds, &task, options.interrupted).map_err(invalid)?;
+    let report = client.search((scenario, options.edits), kinds, budget).map_err(invalid)?;
+    let status = report.status();
+    let cancelled = report
+        .cancelled
+        .as_ref()
+        .filter(|_| matches!(status, Status::Interrupted | Status::Undecided));
+    let of_cancelled =
+        folder::keep_cancelled(options.out, scenario, cancelled.map(|case| &case.point));
+    let found = client.found_in(report, scenario, kinds);
 
     // A limit of the real machine is no finding, since it would not repeat.
     for point in &scenario.points {
@@ -178,24 +231,22 @@ pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searc
     }
 
     let mut searched = Searched {
-        suite: suite(scenario, &task, &found),
+        suite: Suite { code: status.code(), ..suite(scenario, task, &found) },
         text: String::new(),
         warnings: found.notes.clone(),
+        next: found.next,
         failure: None,
     };
     if found.counterexample.is_some() || found.difference.is_some() {
-        tell_failure(&mut searched, scenario, found, options);
+        tell_failure(&mut searched, scenario, found, (options, watch), early.as_deref());
     } else {
-        let draws_faults = task.faults.as_ref().is_none_or(|faults| !faults.is_empty());
-        let is_interrupted = options.interrupted.load(Relaxed);
-        tell_pass(&mut searched, scenario, (&found, &evidence), [draws_faults, is_interrupted]);
-        if searched.suite.code == 0 {
-            searched
-                .warnings
-                .extend(folder::remove(options.out, scenario).err().map(|it| it.to_string()));
+        tell_pass(&mut searched, scenario, &found);
+        searched.text.extend(of_cancelled.map(|line| format!("\n{line}")));
+        if status.passes() {
+            let removed = folder::remove(options.out, scenario);
+            searched.warnings.extend(removed.err().map(|it| it.to_string()));
         }
     }
-    searched.suite.seconds = watch.seconds();
     Ok(searched)
 }
 
@@ -205,7 +256,7 @@ fn suite(scenario: &Scenario, task: &Task, found: &Found) -> Suite {
         shown: scenario.shown.clone(),
         text: String::new(),
         points: scenario.points.len(),
-        seeds: Seeds::Range(task.first_seed, task.first_seed.saturating_add(task.runs)).to_string(),
+        seeds: Seeds::Range(task.first_seed, found.next.max(task.first_seed)).to_string(),
         runs: found.runs,
         least_runs: found.runs,
         failures: found.counterexample.is_some().into(),
@@ -239,26 +290,44 @@ fn trace_command(file: &Path, seed: u64, edits: &Edits) -> String {
     words.join(" ").trim_end().to_owned()
 }
 
-fn tell_failure(searched: &mut Searched, scenario: &Scenario, found: Found, options: &Options<'_>) {
+/// `early` is the folder that has the evidence of the failure as it was found.
+fn tell_failure(
+    searched: &mut Searched,
+    scenario: &Scenario,
+    found: Found,
+    (options, watch): (&Options<'_>, &Watch<'_>),
+    early: Option<&Path>,
+) {
     let seed = found.counterexample.as_ref().map_or(0, |case| case.outcome.seed);
+    let trace = |file: &Path| trace_command(file, seed, options.edits);
     let kept = found.counterexample.as_ref().map(|case| case.file.as_deref().ok());
-    let claimed = kept.map(|case| FailureFolder::claim(options.out, scenario, case, seed));
-    let (of_folder, whole) = match &claimed {
-        Some(Ok(folder)) => (
-            format!("folder  {}", folder.dir.display()),
-            folder.dir.join(STORY).display().to_string(),
-        ),
-        Some(Err(error)) => (format!("no folder: {error}"), "-o DIR".to_owned()),
-        None => Default::default(),
+    let claim =
+        || kept.map(|case| FailureFolder::claim(options.out, (scenario, FAILURE), case, seed));
+    let describe = |dir: Result<&Path, &Error>| match dir {
+        Ok(dir) => (format!("folder  {}", dir.display()), dir.join(STORY).display().to_string()),
+        Err(error) => (format!("no folder: {error}"), "-o DIR".to_owned()),
     };
 
-    let trace = |file: &Path| trace_command(file, seed, options.edits);
+    // That folder stays as it is until the story of the smaller case has been told.
+    let mut claimed = if early.is_none() && !watch.is_interrupted() { claim() } else { None };
+    let dir = early.map(Ok).or(claimed.as_ref().map(|it| it.as_ref().map(|folder| &*folder.dir)));
+    let (of_folder, whole) = dir.map(describe).unwrap_or_default();
+
     let next = |file: &Path| format!("{of_folder}\nnext    {}", trace(file));
     let diagnose = |case: &Counterexample, _| programs(&case.point).diagnose(case.outcome.seed);
     let mut style = style(&scenario.points[0], &whole);
     (style.next, style.diagnose) = (&next, &diagnose);
 
-    let mut text = story::failure(&found, &style).expect("something has failed");
+    let told = (!watch.is_interrupted()).then(|| story::failure(&found, &style));
+    let mut text = match (told.filter(|_| !watch.is_interrupted()), &found.counterexample) {
+        (None, Some(case)) => story::without_events(case, &style),
+        (told, _) => {
+            told.flatten().or_else(|| story::failure(&found, &style)).expect("something has failed")
+        }
+    };
+    if early.is_some() && !watch.is_interrupted() {
+        claimed = claim();
+    }
     if kept == Some(None) {
         text += &format!("\n{of_folder}");
     }
@@ -279,10 +348,7 @@ fn tell_failure(searched: &mut Searched, scenario: &Scenario, found: Found, opti
     }
 
     let mut failed = case("runs repeat", Answer::Holds, "two runs of one seed differ".to_owned());
-    let mut codes =
-        Vec::from_iter(found.difference.as_ref().map(|_| verdict_code(Verdict::Nondeterministic)));
     if let Some(Counterexample { outcome, file, .. }) = &found.counterexample {
-        codes.push(verdict_code(outcome.verdict));
         failed.claim = outcome
             .breaches
             .iter()
@@ -293,63 +359,35 @@ fn tell_failure(searched: &mut Searched, scenario: &Scenario, found: Found, opti
         (failed.seeds, failed.repro) = (vec![outcome.seed], file.as_deref().ok().map(trace));
     }
 
-    searched.suite.code = worst(codes);
     (failed.answer, failed.witness) = (Answer::Broken(searched.suite.code), Some(text.clone()));
     searched.suite.cases.push(failed);
     searched.text = format!("FAIL {}: {text}", clean(&scenario.name));
     searched.failure = found.counterexample.zip(claimed.and_then(Result::ok));
 }
 
-fn tell_pass(
-    searched: &mut Searched,
-    scenario: &Scenario,
-    (found, evidence): (&Found, &Evidence),
-    [draws_faults, is_interrupted]: [bool; 2],
-) {
-    let Found { runs, undecided, replayed, simulated, .. } = *found;
-    let suite = &mut searched.suite;
-    for (name, goal) in &evidence.goals {
-        suite.cases.push(match goal.is_reached {
-            true => case(name, Answer::Holds, format!("no violation in {runs} runs")),
-            false => case(name, Answer::Open, format!("in {runs} runs, {}", goal.if_missed)),
-        });
+fn tell_pass(searched: &mut Searched, scenario: &Scenario, found: &Found) {
+    let Found { runs, undecided, replayed, simulated, ref evidence, .. } = *found;
+    let (suite, mut checked) = (&mut searched.suite, Vec::new());
+    for (name, _) in evidence.goals.iter().filter(|(_, goal)| goal.is_reached) {
+        suite.cases.push(case(name, Answer::Holds, format!("no violation in {runs} runs")));
+        checked.push(name.as_str());
     }
-
-    let of_undecided = format!(
-        "{undecided} of {runs} runs were undecided: they had too many events, or too many open operations"
-    );
-    let open = [
-        (is_interrupted, format!("it was interrupted after {runs} runs")),
-        (runs == 0 && replayed == 0 && !is_interrupted, "it made no run".to_owned()),
-        (runs > 0 && found.known == runs, "no run was without a known failure".to_owned()),
-        (
-            runs > 0 && draws_faults && !summary::has_met_a_fault(evidence, found),
-            format!("no fault reached the programs in {runs} runs; make more"),
-        ),
-        (undecided * 2 > runs, of_undecided.clone()),
-    ];
-    for (_, reason) in open.into_iter().filter(|(is_open, _)| *is_open) {
-        suite.cases.push(case("the search decides", Answer::Open, reason));
+    for gap in &found.gaps {
+        let goal = evidence.goals.iter().find(|(_, goal)| gap.ends_with(&goal.if_missed));
+        suite.cases.push(case(
+            goal.map_or("the search decides", |it| it.0),
+            Answer::Open,
+            gap.clone(),
+        ));
     }
     if replayed > 0 {
         suite.cases.push(case("kept cases", Answer::Holds, format!("{replayed} pass")));
     }
 
-    let missing = Vec::from_iter(suite.failing().map(|case| format!("  {}", case.found)));
-    let checked = Vec::from_iter(
-        evidence.goals.iter().filter(|it| it.1.is_reached).map(|(name, _)| name.as_str()),
-    )
-    .join(", ");
-    suite.code = match (is_interrupted, missing.is_empty()) {
-        (true, _) => Status::Interrupted.code(),
-        (false, false) => Status::Undecided.code(),
-        (false, true) => 0,
-    };
-
-    let (name, point) = (clean(&scenario.name), &scenario.points[0]);
-    let start_up = Some(Policy::of(point.entry).start_up(point))
-        .filter(|time| !time.is_zero() && programs(point).incident_kinds().is_none());
-    let details = summary::details(evidence, found, style(point, "").has_clients, start_up);
+    let (missing, checked) =
+        (Vec::from_iter(found.gaps.iter().map(|gap| format!("  {gap}"))), checked.join(", "));
+    let name = clean(&scenario.name);
+    let details = summary::details(found, style(&scenario.points[0], "").has_clients);
     let time = std::time::Duration::from_nanos(simulated.as_nanos());
     let mut lines = match missing.is_empty() {
         true => vec![format!("PASS {name}: no violation")],
@@ -359,7 +397,9 @@ fn tell_pass(
     lines.push(format!("runs: {runs} ({undecided} undecided), virtual time: {time:.0?}, kept cases: {replayed}{details}"));
     searched.text = lines.join("\n");
 
-    searched.warnings.extend((undecided > 0 && undecided * 2 <= runs).then_some(of_undecided));
-    searched.warnings.extend(summary::warnings(evidence, found));
+    searched.warnings.extend(
+        (undecided > 0 && undecided * 2 <= runs).then(|| summary::undecided(undecided, runs)),
+    );
+    searched.warnings.extend(summary::warnings(found));
     searched.warnings.extend(evidence.notes.iter().cloned());
 }

@@ -31,10 +31,13 @@ const MOST_LOSSES: usize = 3;
 const WIDEST_LOSS: usize = 600;
 
 /// The kernel's words for the events that faults wait for, each with what it means on a machine.
-const TRIGGERS: [[&str; 2]; 4] = [
+const TRIGGERS: [[&str; 2]; 7] = [
     ["on marked number", "at disk event"],
     ["on prepared number", "at the start of sync"],
     ["on learned number", "at acknowledgement"],
+    ["on broadcast number", "at broadcast"],
+    ["on rare-write number", "at rare disk event"],
+    ["on early-write number", "at start-up disk event"],
     ["after at ", "after "],
 ];
 
@@ -140,6 +143,20 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
         Err(reason) => lines.push(format!("\nnot kept: {reason}")),
     }
     lines.join("\n")
+}
+
+/// What is known of a counterexample without a further run.
+#[cfg(feature = "command-line")]
+pub(crate) fn without_events(case: &Counterexample, style: &Style<'_>) -> String {
+    let kept = match &case.file {
+        Ok(file) => format!("kept    {}\n{}", file.display(), (style.next)(file)),
+        Err(reason) => format!("not kept: {reason}"),
+    };
+    let origin = format!(
+        "{}. An interruption has ended the work on it; the smallest case so far is kept.",
+        case.origin
+    );
+    [headline(&case.outcome, style), origin, kept].join("\n\n")
 }
 
 /// The story of one run, without what a search adds: its headline, and its events.

@@ -189,9 +189,16 @@ impl Test {
     /// That finds a server which never comes back, and a client which waits for ever.
     ///
     /// Clients make operations in that calm phase until one returns `Ok`, for at least ten times the
-    /// [timescale](Self::timescale). Without this method, a client that never succeeds is only a warning.
-    pub fn recovers(mut self) -> Self {
-        self.system().must_recover = true;
+    /// [timescale](Self::timescale). That is the default of a test with clients and a calm phase. With this method, a test
+    /// that lacks either fails.
+    pub const fn recovers(mut self) -> Self {
+        self.recovers = Some(true);
+        self
+    }
+
+    /// Accepts a service that does not [come back](Self::recovers). A client that never succeeds again is then a warning.
+    pub const fn without_recovery(mut self) -> Self {
+        self.recovers = Some(false);
         self
     }
 
@@ -213,8 +220,8 @@ impl Test {
 
     /// Lets the nodes set themselves up for so long, before the first operation and the first drawn fault.
     ///
-    /// A cluster that takes seconds to form would otherwise meet most faults before it has any data. Failures of the very
-    /// first boot are then not tested, but those of all later ones are.
+    /// A cluster that takes seconds to form would otherwise meet most faults before it has any data. Only the last runs of
+    /// the search have faults in this time.
     pub fn start_up(mut self, time: Duration) -> Self {
         assert!(
             time <= Duration::from_secs(3_600),
@@ -249,10 +256,9 @@ impl Test {
         self
     }
 
-    /// Makes a new or renamed file of [`fs`](crate::fs) durable only once its directory is synced, as with `std::fs`.
-    pub fn strict_directories(mut self) -> Self {
-        self.system().has_strict_directories = true;
-        self
+    /// Makes a new or renamed file durable only once its directory is synced. That is `file_system=posix`, the default.
+    pub fn strict_directories(self) -> Self {
+        self.set("file_system=posix")
     }
 
     /// Runs all nodes on one thread and leaves libc alone, as on platforms other than Linux. Only tokio's clock and what

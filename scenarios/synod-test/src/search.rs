@@ -77,6 +77,19 @@ fn diagnose(case: &Counterexample, stalled_at: Option<Time>) -> Vec<String> {
     lines
 }
 
+/// Decides whether runs have a calm phase, and whether the service must recover in it.
+pub(crate) fn plan_calm_phase(system: &mut System, task: &mut Task, recovers: Option<bool>) {
+    // A test that sets the number of its operations may count on it.
+    let is_count = |word: &String| word.trim_start_matches("workload.").starts_with("requests=");
+    if task.settings.iter().any(is_count) && recovers != Some(true) && system.reader.is_none() {
+        task.settings.insert(0, "calm_phase=false".to_owned());
+    }
+
+    let choice = task.settings.iter().rfind(|word| word.contains("calm_phase="));
+    let has_calm_phase = choice.is_none_or(|word| !word.ends_with("=false"));
+    system.must_recover = recovers.unwrap_or(has_calm_phase && !system.clients.is_empty());
+}
+
 /// Searches, and gives up on a node that keeps its thread for longer than `limit`.
 pub(crate) fn watched(
     system: System,
@@ -104,14 +117,10 @@ fn search(mut system: System, mut task: Task, name: &str) -> Result<Passed, Stri
     warn_of_limits(&system);
     system.has_stalls =
         task.faults.as_ref().is_none_or(|words| words.iter().any(|word| word == "pause"));
+    system.known.clone_from(&task.known);
     system.announce = Some(task.announce);
     system.directory =
         std::env::current_dir().map_err(|error| format!("no working directory: {error}"))?;
-    // A test that sets the number of its operations may count on it.
-    let is_count = |word: &String| word.trim_start_matches("workload.").starts_with("requests=");
-    if task.settings.iter().any(is_count) && !system.must_recover && system.reader.is_none() {
-        task.settings.insert(0, "calm_phase=false".to_owned());
-    }
     task.after_run = || System::current().add_run();
     (task.work, task.shrinking_work) = (machines::work::done, machines::work::OF_SHRINKING);
     task.files = machines::real_files::digests;
@@ -162,15 +171,11 @@ fn search(mut system: System, mut task: Task, name: &str) -> Result<Passed, Stri
         .map_err(|text| text + &system.notes_of_failure() + &changes)?;
     changes.lines().skip(1).for_each(|note| println!("{note}"));
     passed.warnings.extend(system.warnings());
-    let evidence = system.seen().evidence.clone();
+    let evidence = &found.evidence;
     (passed.succeeded, passed.failed) = (evidence.succeeded, evidence.failed);
     (passed.hung, passed.restarts) = (evidence.hung, evidence.restarts);
-    passed.warnings.extend(summary::warnings(&evidence, &found));
-    passed.evidence =
-        summary::details(&evidence, &found, !system.clients.is_empty(), system.start_up);
-    if let Some(line) = system.seen().first_printed_panic.as_ref() {
-        passed.warnings.push(format!("a program printed a panic ({line}). An invariant over `&[Line]` makes that a failure with a story"));
-    }
+    passed.warnings.extend(summary::warnings(&found));
+    passed.evidence = summary::details(&found, !system.clients.is_empty());
     match system.unchecked() {
         Some(reason) if passed.runs > 0 => {
             Err(format!("in {} runs, {reason}{}", passed.runs, system.notes_of_failure()))

@@ -8,7 +8,7 @@ use std::time::Duration;
 use std::{env, fmt, thread};
 
 use scenarios::testing::story::{self, Style};
-use scenarios::testing::{self, Found, Task};
+use scenarios::testing::{self, Found, Task, summary};
 use sim_core::protocol::Protocol;
 use sim_core::simulation::Entry;
 use sim_core::trial::SEED_VARIABLE;
@@ -17,6 +17,9 @@ use crate::panics;
 
 const RUNS_VARIABLE: &str = "SYNOD_RUNS";
 const EVENTS_VARIABLE: &str = "SYNOD_EVENTS";
+
+const SHORTER_RUNS: &str =
+    "Shorten them, as with .set(\"requests=10\"), or use `linearizable_by_key` and `call_with`";
 
 pub(crate) const CAUSES: &str = "The usual causes: the order of a HashMap or HashSet; a random generator that is not seeded by \
 `random()`; std::time; a thread; a static or a captured fixture that one run changes for the next.";
@@ -28,6 +31,9 @@ pub struct Test {
     folder: Option<PathBuf>,
     #[cfg(feature = "tokio")]
     pub(crate) blocked_after: Duration,
+    /// `None` leaves it to the rest of the test.
+    #[cfg(feature = "tokio")]
+    pub(crate) recovers: Option<bool>,
     #[cfg(feature = "tokio")]
     pub(crate) system: Option<machines::System>,
 }
@@ -96,6 +102,8 @@ impl Test {
             #[cfg(feature = "tokio")]
             blocked_after: Duration::from_secs(20),
             #[cfg(feature = "tokio")]
+            recovers: None,
+            #[cfg(feature = "tokio")]
             system: None,
         }
     }
@@ -116,9 +124,9 @@ impl Test {
         self
     }
 
-    /// Sets the number of runs, by default 256. The variable `SYNOD_RUNS` replaces it.
+    /// Sets the number of runs. By default there are 256, or fewer if they take much work. The variable `SYNOD_RUNS` replaces it.
     pub const fn runs(mut self, runs: u64) -> Self {
-        self.task.runs = runs;
+        self.task.runs = Some(runs);
         self
     }
 
@@ -180,11 +188,12 @@ impl Test {
         let beside = beside(Location::caller().file(), &name);
         self.task.folder = self.folder.take().unwrap_or(beside);
         self.task.name.clone_from(&name);
-        self.task.runs = number(RUNS_VARIABLE)?.unwrap_or(self.task.runs);
+        self.task.runs = number(RUNS_VARIABLE)?.or(self.task.runs);
         self.task.first_seed = number(SEED_VARIABLE)?.unwrap_or(0);
 
         #[cfg(feature = "tokio")]
-        if let Some(system) = self.system {
+        if let Some(mut system) = self.system {
+            crate::search::plan_calm_phase(&mut system, &mut self.task, self.recovers);
             return crate::search::watched(system, self.task, name, self.blocked_after)
                 .map_err(Failure);
         }
@@ -231,17 +240,15 @@ pub(crate) fn conclude(found: &Found, style: Style<'_>, test: &str) -> Result<Pa
     }
 
     let mut warnings = found.notes.clone();
-    if runs > 0 && found.known == runs {
-        return Err(format!("no run was without a known failure: {}", warnings.join("; ")));
+    if !found.gaps.is_empty() {
+        warnings.splice(0..0, found.gaps.iter().cloned());
+        if undecided > 0 {
+            warnings.push(SHORTER_RUNS.to_owned());
+        }
+        return Err(warnings.join("; "));
     }
     if undecided > 0 {
-        warnings.push(format!(
-            "{undecided} of {runs} runs were undecided: they had too many events or too many open calls. Shorten them, as with \
-             .set(\"requests=10\"), or use `linearizable_by_key` and `call_with`"
-        ));
-    }
-    if undecided * 2 > runs {
-        return Err(warnings.pop().expect("it was just added"));
+        warnings.push(format!("{}. {SHORTER_RUNS}", summary::undecided(undecided, runs)));
     }
     Ok(Passed {
         runs,

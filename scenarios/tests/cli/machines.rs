@@ -12,7 +12,7 @@ const TUTORIAL: &str = include_str!("../../../docs/any-server.md");
 const REFERENCE: &str = include_str!("../../../docs/reference/machines.md");
 
 /// Its programs are those of `nodes/machines.py`, and `vars.bug` names what they do wrong.
-const CLUSTER: &str = r#"start_up = "100ms"
+pub(crate) const CLUSTER: &str = r#"start_up = "100ms"
 [vars]
 bug = "none"
 [[machine]]
@@ -35,7 +35,7 @@ files.note = "<b>I am {{host}}</b>\n"
 may_exit = true
 "#;
 
-fn desk_with(test: &str, text: &str) -> Desk {
+pub(crate) fn desk_with(test: &str, text: &str) -> Desk {
     let desk = Desk::new(test);
     desk.put("machines.py", include_str!("../nodes/machines.py"));
     desk.put("cluster.toml", text);
@@ -46,7 +46,7 @@ fn example(name: &str) -> String {
     fs::read_to_string(root().join("scenarios/examples").join(name)).expect(name)
 }
 
-fn copy(desk: &Desk, folder: &str, names: &[&str]) {
+pub(crate) fn copy(desk: &Desk, folder: &str, names: &[&str]) {
     for name in names {
         desk.put(name, example(&format!("{folder}/{name}")));
     }
@@ -202,7 +202,6 @@ commands = { write = "/bin/false {{key}} {{value}}", read = "/bin/true {{key}}" 
 fn commands_that_would_mislead_refuse_real_programs() {
     let desk = desk_with("machines-refused", CLUSTER);
     desk.says("curve cluster.toml", 2, "omputing takes no time");
-    desk.says("fuzz cluster.toml", 2, "synod test cluster.toml");
 }
 
 #[test]
@@ -236,7 +235,8 @@ fn a_busy_queue_is_decided_and_must_keep_its_order() {
     let desk = desk_with("machines-queue", &CLUSTER.replace("register", "queue"));
     let sweep = "sweep cluster.toml --seeds 0..1 client.count=4 rate=60/s --verify=0%";
     desk.says(sweep, 0, "PASS");
-    desk.says(&format!("{sweep} vars.bug=reorders"), 10, "Not linearizable");
+    desk.says(&format!("{sweep} vars.bug=reorders"), 10, "came out after a later value");
+    desk.says(&format!("{sweep} vars.bug=reorders client.ordered=false"), 0, "PASS");
 }
 
 #[test]

@@ -60,6 +60,7 @@ mod loading;
 mod long_runs;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod machines;
+mod cluster_search;
 mod maelstrom;
 mod metrics;
 mod mechanisms;

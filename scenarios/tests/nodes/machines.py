@@ -19,17 +19,22 @@ def apply(state: dict[str, Any], operation: Operation) -> Any:
         raise KeyError("no table")
     elif kind == "write":
         state["k0" if BUG == "wrong" else operation["key"]] = value
+    elif kind == "cas":
+        is_expected = state.get(operation["key"]) == value[0]
+        if is_expected or BUG == "swaps":
+            state[operation["key"]] = value[1]
+        return is_expected
     elif kind in ("add", "enqueue"):
         state.setdefault("all", []).append(value + 1000 * (BUG == "wrong"))
     elif kind == "read":
         return state.get(operation["key"]) if "key" in operation else state.get("all", [])
     elif kind == "dequeue":
         state["dequeues"] = state.get("dequeues", 0) + 1
-        if state["dequeues"] == {"skips": 1, "drops": 5}.get(BUG):
+        if state["dequeues"] == {"skips": 10, "drops": 15}.get(BUG):
             del state["all"][0]
-        if state["dequeues"] == 5 and BUG in ("skips", "drops"):
+        if state["dequeues"] == 15 and BUG in ("skips", "drops"):
             raise KeyError("no answer")
-        is_swapped = BUG == "reorders" and len(state.get("all", [])) == 50
+        is_swapped = BUG == "reorders" and len(state.get("all", [])) > 20
         return state["all"].pop(20 * is_swapped) if state.get("all") else None
     elif kind == "txn":
         for step in value:
@@ -60,7 +65,7 @@ def serve() -> None:
                 if BUG == "rejects" and b'"read"' not in line:
                     raise KeyError("read only")
                 answer = {"type": "ok", "value": apply(state, json.loads(line))}
-                if BUG != "forgets":
+                if BUG != "forgets" and not (BUG == "repeats" and b"dequeue" in line):
                     os.write(log, line)
                     os.fsync(log)
                 peer.sendall(json.dumps(answer).encode() + b"\n")

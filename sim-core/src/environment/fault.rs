@@ -452,6 +452,8 @@ pub enum When {
         nth: u32,
         /// Delay after the event.
         after: Duration,
+        /// Time from which the occurrences are counted.
+        since: Duration,
     },
 }
 

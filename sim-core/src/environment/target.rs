@@ -33,6 +33,9 @@ pub enum Target {
     Majority,
     /// All nodes.
     All,
+    /// The node whose event has set the fault off, or the one that comes so many places after it. The first node follows
+    /// the last.
+    Source(u32),
 }
 
 impl Target {
@@ -58,6 +61,10 @@ impl FromStr for Target {
             "half" => Self::Half,
             "majority" => Self::Majority,
             "all" => Self::All,
+            "source" => Self::Source(0),
+            _ if let Some(Ok(places)) = text.strip_prefix("source+").map(str::parse) => {
+                Self::Source(places)
+            }
             "region of leader" => Self::LeaderRegion,
             Self::HONEST_HALF => Self::Zone(text.to_owned()),
             _ => match (text.strip_suffix(" random").map(str::parse), text.strip_prefix("zone ")) {
@@ -92,6 +99,8 @@ impl fmt::Display for Target {
             Self::Half => f.write_str("half"),
             Self::Majority => f.write_str("majority"),
             Self::All => f.write_str("all"),
+            Self::Source(0) => f.write_str("source"),
+            Self::Source(places) => write!(f, "source+{places}"),
         }
     }
 }
@@ -100,7 +109,7 @@ crate::text_notation!(
     Target,
     "a target, such as \"n0\" or \"leader\"",
     "Target of a fault.",
-    "^(leader|followers|([0-9]+ )?random|third|minority|(honest )?half|majority|all|n[0-9]+|zone .+|region of leader)$",
+    "^(leader|followers|([0-9]+ )?random|third|minority|(honest )?half|majority|all|n[0-9]+|zone .+|region of leader|source(\\+[0-9]+)?)$",
     &["n0", "leader", "2 random", "minority", "zone eu"]
 );
 

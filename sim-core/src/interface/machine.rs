@@ -9,6 +9,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 pub use self::evidence::{Doubt, Evidence, Goal};
+use crate::values::id::NodeId;
+use crate::values::time::Time;
 
 /// A fault that a machine carries out itself.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -64,6 +66,9 @@ pub trait Programs: Send + Sync {
     /// Returns the host name of each node.
     fn hosts(&self) -> Vec<String>;
 
+    /// Returns the nodes that the operations of its clients may name.
+    fn asked(&self) -> Vec<NodeId>;
+
     /// Allows this process to execute them, and checks that it can. Until then a run only fails, so that no command
     /// which opens stored results executes anything.
     ///
@@ -77,11 +82,16 @@ pub trait Programs: Send + Sync {
     /// Repeats a run that fails, and returns the lines that may explain it beyond its story.
     fn diagnose(&self, seed: u64) -> Vec<String>;
 
-    /// Repeats a run, and writes its history and the log and the disk of each machine into a folder.
+    /// Writes the history of a run, and the log and the disk of each machine, into a folder. It repeats that run, unless it
+    /// was the last that was counted and has failed.
     ///
     /// # Errors
     /// If a file cannot be written.
     fn export(&self, seed: u64, folder: &Path) -> std::io::Result<()>;
+
+    /// Returns the seed and the simulated time of a run that was cancelled, if there is one. [`export`](Self::export) then
+    /// writes what that run had done.
+    fn cancelled(&self) -> Option<(u64, Time)>;
 
     /// Returns the names of the real files that its runs have read.
     fn files_read(&self) -> BTreeSet<String>;

@@ -104,6 +104,12 @@ pub enum ProtocolEvent {
         /// The mark's name.
         name: &'static str,
     },
+    /// A machine has sent data to several others at once, as leaders and candidates do.
+    Broadcast,
+    /// A machine has taken a step on its files that is rare in this run.
+    RareWrite,
+    /// A machine has written or synced during the start-up of the run.
+    EarlyWrite,
 }
 
 /// Protocol event, as used by triggers and tables.
@@ -152,6 +158,12 @@ pub enum ProtocolEventKind {
     Undecided,
     /// A node reaches a coverage mark of its protocol.
     Marked,
+    /// A machine sends data to several others at once.
+    Broadcast,
+    /// A machine takes a step on its files that is rare in this run.
+    RareWrite,
+    /// A machine writes or syncs during the start-up of the run.
+    EarlyWrite,
 }
 
 impl ProtocolEvent {
@@ -178,6 +190,9 @@ impl ProtocolEvent {
             Self::Decided => ProtocolEventKind::Decided,
             Self::Undecided => ProtocolEventKind::Undecided,
             Self::Marked { .. } => ProtocolEventKind::Marked,
+            Self::Broadcast => ProtocolEventKind::Broadcast,
+            Self::RareWrite => ProtocolEventKind::RareWrite,
+            Self::EarlyWrite => ProtocolEventKind::EarlyWrite,
         }
     }
 }

@@ -310,6 +310,9 @@ impl Ledger {
             | ProtocolEvent::Prepared { .. }
             | ProtocolEvent::Truncated { .. }
             | ProtocolEvent::Committed { .. }
+            | ProtocolEvent::Broadcast
+            | ProtocolEvent::RareWrite
+            | ProtocolEvent::EarlyWrite
             | ProtocolEvent::Marked { .. } => {}
         }
     }

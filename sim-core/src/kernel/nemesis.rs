@@ -59,6 +59,8 @@ struct Entry {
     until: Time,
     /// The protocol events heard, for an entry that waits for one.
     heard: u32,
+    /// The node whose event has set it off.
+    source: Option<NodeId>,
     /// Whether it still has a strike to come or a protocol event to wait for.
     alive: bool,
     /// Whether the run has the entry at all.
@@ -73,6 +75,8 @@ pub(crate) struct ClusterState<'a> {
     pub(crate) up: &'a NodeSet,
     pub(crate) corrupt: &'a NodeSet,
     pub(crate) leader: Option<NodeId>,
+    /// The node whose event has set off the strike at hand.
+    pub(crate) source: Option<NodeId>,
     /// Where zones are told.
     pub(crate) network: &'a NetworkSpec,
 }
@@ -100,6 +104,8 @@ pub(crate) struct Nemesis<'a> {
     streams: Streams,
     /// Strikes that have struck and will end at a known time.
     open: usize,
+    /// The node whose event has set off the latest strike.
+    pub(crate) source: Option<NodeId>,
     /// What struck.
     pub(crate) active_faults: Vec<ActiveFault>,
 }
@@ -119,6 +125,7 @@ impl<'a> Nemesis<'a> {
                 key: key(same.expect("there are more numbers than entries")),
                 until: (Time::ZERO + spec.until.unwrap_or(half)).min(horizon),
                 heard: 0,
+                source: None,
                 alive: true,
                 is_drawn: true,
             });
@@ -130,6 +137,7 @@ impl<'a> Nemesis<'a> {
             gst: setup.gst,
             streams: streams.clone(),
             open: 0,
+            source: None,
             active_faults: Vec::new(),
         };
         for (fault, spec) in setup.faults.iter().enumerate() {
@@ -195,19 +203,21 @@ impl<'a> Nemesis<'a> {
     }
 
     /// A protocol event was announced; says what it sets off, and when.
-    pub(crate) fn hear(&mut self, event: ProtocolEvent, now: Time) -> Vec<Planned> {
+    pub(crate) fn hear(&mut self, event: ProtocolEvent, node: NodeId, now: Time) -> Vec<Planned> {
         let mut set_off = Vec::new();
         if !self.waiting_for_events {
             return set_off;
         }
         for (fault, (spec, entry)) in self.specs.iter().zip(&mut self.entries).enumerate() {
-            if let When::On { landmark: kind, nth, after } = spec.when
+            if let When::On { landmark: kind, nth, after, since } = spec.when
                 && entry.alive
+                && now >= Time::ZERO + since
                 && kind == event.kind()
                 && entry.heard < nth
             {
                 entry.heard += 1;
                 if entry.heard == nth {
+                    entry.source = Some(node);
                     match now.checked_add(after) {
                         Some(at) => {
                             set_off.push(Planned {
@@ -221,6 +231,11 @@ impl<'a> Nemesis<'a> {
             }
         }
         set_off
+    }
+
+    /// Makes this the strike at hand, for which targets are resolved.
+    pub(crate) fn begin(&mut self, strike: FaultOccurrence) {
+        self.source = self.entries[strike.fault].source;
     }
 
     /// The entry of the schedule.
@@ -383,6 +398,9 @@ impl<'a> Nemesis<'a> {
                 Target::Majority => {
                     Self::pick(replicas.majority(), candidates, &mut chosen, draw);
                 }
+                Target::Source(places) => {
+                    chosen.extend(view.source.map(|node| NodeId((node.0 + places % n) % n)));
+                }
                 Target::All => chosen.extend(replicas.nodes()),
             }
         }
@@ -484,6 +502,7 @@ mod tests {
         let (cluster, leader) = (Cluster { n: 5 }, Some(NodeId(4)));
         let network = NetworkSpec::default();
         let view = ClusterState {
+            source: None,
             cluster,
             controller: None,
             up: &up,

@@ -23,6 +23,8 @@ pub struct Probe {
     /// The bits of an `f64`.
     share: Arc<AtomicU64>,
     events: Arc<AtomicU64>,
+    /// The simulated time, in nanoseconds.
+    now: Arc<AtomicU64>,
     condition: Option<Condition>,
 }
 
@@ -71,6 +73,7 @@ impl Probe {
             is_cancelled: Arc::clone(&self.is_cancelled),
             share: Arc::default(),
             events: Arc::default(),
+            now: Arc::default(),
             condition: None,
         }
     }
@@ -91,7 +94,23 @@ impl Probe {
         let result = work();
         self.share.store(0, Ordering::Relaxed);
         self.events.store(0, Ordering::Relaxed);
-        (!self.is_cancelled.load(Ordering::Relaxed)).then_some(result)
+        self.show_time(Time::ZERO);
+        (!self.is_cancelled()).then_some(result)
+    }
+
+    /// Returns whether [`cancel`](Self::cancel) was called.
+    pub fn is_cancelled(&self) -> bool {
+        self.is_cancelled.load(Ordering::Relaxed)
+    }
+
+    /// Returns the simulated time of the run under way.
+    pub fn time(&self) -> Time {
+        Time::from_nanos(self.now.load(Ordering::Relaxed))
+    }
+
+    /// Sets that time. The kernel does so every few hundred events, which is too seldom where those are slow.
+    pub fn show_time(&self, now: Time) {
+        self.now.store(now.as_nanos(), Ordering::Relaxed);
     }
 
     /// Ends the runs under way within a few hundred events.
@@ -110,16 +129,17 @@ impl Probe {
         self.events.load(Ordering::Relaxed)
     }
 
-    /// The probe that watches this thread.
-    pub(crate) fn attached() -> Option<Self> {
+    /// Returns the probe that watches this thread.
+    pub fn attached() -> Option<Self> {
         ATTACHED.with_borrow(Clone::clone)
     }
 
     /// Notes how far a run has come. Returns whether it goes on.
     pub(crate) fn report(&self, backlog: Backlog, share: f64, events: u64) -> bool {
         self.events.store(events, Ordering::Relaxed);
+        self.show_time(backlog.at);
         self.share.store(share.min(1.0).to_bits(), Ordering::Relaxed);
         let is_over = self.condition.as_ref().is_some_and(|condition| condition.0(backlog));
-        !is_over && !self.is_cancelled.load(Ordering::Relaxed)
+        !is_over && !self.is_cancelled()
     }
 }

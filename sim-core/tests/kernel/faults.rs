@@ -336,7 +336,8 @@ fn profiles_strike_and_the_strikes_are_written_out() {
 
 #[test]
 fn a_recovery_can_be_struck_again() {
-    let when = When::On { landmark: ProtocolEventKind::Recovered, nth: 1, after: ms(0) };
+    let when =
+        When::On { landmark: ProtocolEventKind::Recovered, nth: 1, after: ms(0), since: ms(0) };
     let again = FaultSpec::when(when, Fault::crash(node(1))).lasting(ms(200));
     let run = struck(vec![for_a_while(5_000, Fault::crash(node(1)), 300), again]);
     assert_eq!(value(run.metrics.crashes_count), 2.0);

@@ -99,9 +99,23 @@ fn the_leader_is_found_when_the_fault_strikes() {
 }
 
 #[test]
+fn a_strike_counts_its_events_from_a_time_and_finds_their_source() {
+    let mut toy = toy();
+    let when =
+        When::On { landmark: ProtocolEventKind::Leader, nth: 1, after: ms(7), since: ms(90) };
+    toy.setup.faults = vec![
+        crash(100, node(0)).lasting(ms(50)),
+        FaultSpec { when, ..crash(0, Target::Source(1)) }.lasting(ms(10)),
+    ];
+    // The first leader came before that time, and the second is n0 when it comes back.
+    let strike = &toy.run(1).strikes[1];
+    assert_eq!((strike.at, &*strike.label), (at(157), "crash {n1}"));
+}
+
+#[test]
 fn a_landmark_sets_off_a_strike() {
     let mut toy = toy();
-    let when = When::On { landmark: ProtocolEventKind::Leader, nth: 2, after: ms(7) };
+    let when = When::On { landmark: ProtocolEventKind::Leader, nth: 2, after: ms(7), since: ms(0) };
     toy.setup.faults = vec![
         crash(100, node(0)).lasting(ms(50)),
         FaultSpec { when, ..crash(0, node(2)) }.lasting(ms(10)),
@@ -167,7 +181,8 @@ fn after_gst_nothing_strikes_any_more() {
     toy.setup.patience = Some(ms(500));
     let every = Some(DurationRange::from_millis(100, 100));
     let until = Some(ms(1_500));
-    let again = When::On { landmark: ProtocolEventKind::Leader, nth: 3, after: ms(450) };
+    let again =
+        When::On { landmark: ProtocolEventKind::Leader, nth: 3, after: ms(450), since: ms(0) };
     toy.setup.faults = vec![
         FaultSpec { every, until, ..crash(50, node(0)).lasting(ms(10)) },
         FaultSpec { when: again, ..isolate(0, Target::Leader) },
@@ -326,7 +341,7 @@ proptest::proptest! {
         let when = if every {
             When::At(range(5, 6))
         } else {
-            When::On { landmark: ProtocolEventKind::Leader, nth: 1, after: span(5) }
+            When::On { landmark: ProtocolEventKind::Leader, nth: 1, after: span(5), since: ms(0) }
         };
         let strikes = crash(0, Target::Random(1)).lasting(span(7));
         setup.faults = vec![FaultSpec {

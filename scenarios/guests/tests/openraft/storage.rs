@@ -57,6 +57,7 @@ pub struct Store {
 impl Store {
     pub async fn open(syncs: bool) -> io::Result<Self> {
         let file = fs::File::options().create(true).append(true).open("log").await?;
+        fs::File::open(".").await?.sync_all().await?;
         let (text, mut state) = (fs::read_to_string("log").await?, State::default());
         // The log ends at a torn line, or at a lost sector, which reads as zeros.
         let intact = text.split('\0').next().unwrap_or_default();

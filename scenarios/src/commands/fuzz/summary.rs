@@ -18,7 +18,7 @@ use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::output::screen::{Screen, story};
 
-pub(super) fn marks(tally: &Tally) -> String {
+fn marks(tally: &Tally) -> String {
     let reached = tally.marks.values().filter(|is_reached| **is_reached).count();
     format!("{reached} of {} coverage marks", tally.marks.len())
 }
@@ -199,6 +199,9 @@ pub(super) fn of(report: &Report, notes: &[String]) -> Screen {
     }
     if report.finding.is_none() && report.difference.is_none() {
         add_coverage(report, &mut screen);
+        for gap in report.gaps.iter().filter(|_| !report.is_interrupted) {
+            screen.say("?", &format!("UNDECIDED: {gap}."));
+        }
     }
 
     for note in notes {
@@ -214,12 +217,12 @@ pub(super) fn of(report: &Report, notes: &[String]) -> Screen {
     screen
 }
 
-fn add_coverage(Report { tally, replayed, .. }: &Report, screen: &mut Screen) {
+fn add_coverage(Report { tally, replayed, gaps, .. }: &Report, screen: &mut Screen) {
     let Tally { runs, events, within_model, .. } = tally;
     let other = if replayed.failing.is_empty() { "" } else { " other" };
     let is_pass = replayed.failing.is_empty()
         && replayed.invalid.is_empty()
-        && *within_model > 0
+        && gaps.is_empty()
         && tally.outside.is_none()
         && !tally.has_cut_scenario();
     let (mark, what) = if tally.permitted.values().all(|runs| *runs == 0) {
@@ -247,18 +250,16 @@ fn add_coverage(Report { tally, replayed, .. }: &Report, screen: &mut Screen) {
 
 #[cfg(all(test, feature = "mutants"))]
 mod tests {
+    use std::sync::atomic::AtomicBool;
+
     use super::*;
-    use crate::debug::search::{Budget, Corpus, Observer, Request, Search};
+    use crate::debug::search::{Budget, Corpus, Display, Observer, Request, Search, Watch};
     use crate::load::scenario::of_text;
 
     /// Its time is up as soon as there is a finding.
     struct Hurried(bool);
 
     impl Observer for Hurried {
-        fn may_replay(&self, _: &std::path::Path) -> bool {
-            !self.0
-        }
-
         fn found(&mut self, _: &Finding) {
             self.0 = true;
         }
@@ -273,11 +274,14 @@ mod tests {
         let folder = std::env::temp_dir().join(format!("synod-replay-{}", std::process::id()));
         let scenario = of_text("bug", "protocol = { kind = 'voting', mutant = 'N01' }").unwrap();
         let failing = |events, is_up| {
-            let (corpus, budget) = (Corpus::exclusive(&folder), Budget::Events(events));
+            let (corpus, budget) =
+                (Corpus::exclusive(&folder), Budget { events, ..Budget::ENDLESS });
+            let interrupted = AtomicBool::new(is_up);
+            let watch = Watch::start("", Display::Log(|_| {}), None, &interrupted);
             let edits = &crate::base::edit::Edits::default();
             let request =
                 Request { scenario: &scenario, edits, corpus, first: 0, budget, test: None };
-            Search::new(&request).run(&mut Hurried(is_up)).replayed.failing.len()
+            Search::new(&request, &watch).run(&mut Hurried(false)).replayed.failing.len()
         };
 
         let counts = [failing(1_000_000, false), failing(1, false), failing(1, true)];
@@ -289,11 +293,14 @@ mod tests {
     fn a_case_is_kept_when_the_time_is_up() {
         let folder = std::env::temp_dir().join(format!("synod-hurried-{}", std::process::id()));
         let scenario = of_text("bug", "protocol = { kind = 'voting', mutant = 'N01' }").unwrap();
-        let (corpus, budget) = (Corpus::exclusive(&folder), Budget::Events(1_000_000));
+        let (corpus, budget) =
+            (Corpus::exclusive(&folder), Budget { events: 1_000_000, ..Budget::ENDLESS });
+        let never = AtomicBool::new(false);
+        let watch = Watch::start("", Display::Log(|_| {}), None, &never);
         let edits = &crate::base::edit::Edits::default();
         let request = Request { scenario: &scenario, edits, corpus, first: 0, budget, test: None };
 
-        let finding = Search::new(&request).run(&mut Hurried(false)).finding.unwrap();
+        let finding = Search::new(&request, &watch).run(&mut Hurried(false)).finding.unwrap();
         let kept = finding.kept.as_ref().unwrap();
         let file = kept.file.as_ref().unwrap();
         let saved = of_text("kept", &std::fs::read_to_string(file).unwrap()).unwrap();

@@ -1,7 +1,7 @@
 //! A point of the scenario, and the scenarios that are drawn around it.
 
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::Ordering::Relaxed;
 
 use serde_json::{Value as Json, json};
 use sim_core::audit::AUDITS;
@@ -14,6 +14,7 @@ use sim_core::time::{Duration, Time};
 use super::aim::Schedule;
 use super::dice::{Dice, part};
 use super::faults::Stage;
+use super::machines::{BLACKOUTS, Learned};
 use super::settings::Settings;
 use crate::base::key;
 use crate::debug::policy::Policy;
@@ -25,9 +26,6 @@ use crate::load::point::{self, Point};
 
 /// The key of a protocol's schema that lists settings which only work together, or are not drawn alone.
 const FEATURES: &str = "x-features";
-
-/// The places among the cases of a test at which all nodes lose their power. One of them may be the scenario itself.
-const BLACKOUTS: [u64; 2] = [1, 4];
 
 /// The way of a case that is the scenario itself.
 pub(super) const AS_WRITTEN: &str = "as the scenario is";
@@ -49,6 +47,12 @@ pub(super) enum Style {
     Liars,
     /// As a case of a [series](super::aim).
     Series,
+    /// As a [storm of machines](super::episodes).
+    Episodes,
+    /// As one of the first of those, which share all main kinds of fault.
+    Tour(usize),
+    /// During the start-up of machines.
+    FirstBoot,
 }
 
 #[derive(Clone)]
@@ -95,10 +99,9 @@ pub(super) struct Base<'a> {
     pub(super) only: Option<&'a [&'a str]>,
     /// Whether every case has the faults and the load of the scenario.
     pub(super) is_whole: bool,
-    /// The number of the first case of a test.
-    pub(super) first_of_test: Option<u64>,
-    /// The most writes and syncs of a run so far, if faults are aimed at those.
-    pub(super) disk_events: AtomicU64,
+    /// The turn of the first case of a test.
+    pub(super) first_turn: u64,
+    pub(super) learned: Learned,
     /// Times are drawn from 0, and then postponed by this.
     pub(super) start_up: Duration,
     pub(super) timeout: Duration,
@@ -180,8 +183,8 @@ impl<'a> Base<'a> {
             is_set: Box::new(is_set),
             only: None,
             is_whole: false,
-            first_of_test: None,
-            disk_events: AtomicU64::new(0),
+            first_turn: 0,
+            learned: Learned::default(),
             start_up: Policy::of(point.entry).start_up(point),
             changes_members: point::build("", point::settings(&with_member), Vec::new()).is_ok(),
             // The liveness timeout is at least twenty of the longest timers.
@@ -197,6 +200,35 @@ impl<'a> Base<'a> {
         if self.is_written() { 5 } else { 59 }
     }
 
+    /// Whether its nodes are machines that get faults. A job gets incidents.
+    pub(super) fn is_of_machines(&self) -> bool {
+        Policy::of(self.point.entry).aims_at_disk && self.job().is_none()
+    }
+
+    /// How many cases of its search come before this one.
+    pub(super) const fn place(&self, turn: u64) -> u64 {
+        turn.wrapping_sub(self.first_turn)
+    }
+
+    /// Whether this case is the scenario itself.
+    pub(super) fn is_own_run(&self, turn: u64) -> bool {
+        match self.is_of_machines() {
+            // A run without faults says all that it can the first time.
+            true if !self.is_written() => self.place(turn) == 0,
+            true => self.place(turn).is_multiple_of(self.period()),
+            false => turn.is_multiple_of(self.period()),
+        }
+    }
+
+    /// When faults may begin within the load of the scenario, and for how long.
+    pub(super) fn own_window(&self) -> [Duration; 2] {
+        let (setup, workload) = (self.point.simulation.setup(), self.point.simulation.workload());
+        [
+            workload.start.saturating_sub(self.start_up),
+            part(workload.until.unwrap_or(setup.horizon).saturating_sub(workload.start), 2),
+        ]
+    }
+
     /// Whether somebody has written its faults or its requests.
     pub(super) fn is_written(&self) -> bool {
         let simulation = &self.point.simulation;
@@ -205,10 +237,8 @@ impl<'a> Base<'a> {
 
     /// Whether this case is one of the first, in which all nodes of a test lose their power; see [`Stage::blackout`].
     pub(super) fn is_blackout(&self, turn: u64) -> bool {
-        let is_early =
-            self.first_of_test.is_some_and(|first| BLACKOUTS.contains(&turn.wrapping_sub(first)));
-        is_early
-            && Policy::of(self.point.entry).aims_at_disk
+        BLACKOUTS.contains(&self.place(turn))
+            && self.is_of_machines()
             && self.stage(self.point.simulation.as_ref()).has_blackouts()
     }
 
@@ -243,7 +273,12 @@ impl<'a> Base<'a> {
     /// The scenario of a case.
     pub(super) fn document(&self, turn: u64, style: Style, dice: &mut Dice) -> Option<Drawn> {
         let Some(((programs, _), number)) = self.job().zip(turn.checked_sub(1)) else {
-            return Some(self.with_faults(turn, style, dice));
+            return Some(match style {
+                Style::Episodes | Style::Tour(_) | Style::FirstBoot => {
+                    self.of_machines(style, dice)
+                }
+                _ => self.with_faults(turn, style, dice),
+            });
         };
         let (mut document, drawn) =
             (self.document.clone(), programs.draw_incidents(number, self.only)?);
@@ -254,24 +289,19 @@ impl<'a> Base<'a> {
 
     /// The same with drawn settings and faults.
     pub(super) fn with_faults(&self, turn: u64, style: Style, dice: &mut Dice) -> Drawn {
-        let (setup, workload) = (self.point.simulation.setup(), self.point.simulation.workload());
-        let place = turn % self.period();
-        if place == 0 && style == Style::Swarm {
+        if self.is_own_run(turn) && style == Style::Swarm {
             return Drawn::without_settings(self.document.clone(), AS_WRITTEN);
         }
         let is_blackout = self.is_blackout(turn);
-        let is_short =
-            (place != 3 || is_blackout || style != Style::Swarm) && self.can_be_shortened();
+        let is_long = turn % self.period() == 3 && style == Style::Swarm && !self.is_of_machines();
+        let is_short = !is_long && self.can_be_shortened();
         let (mut document, mut drawn, simulation) = self.settings(is_short, style, dice);
         let simulation = simulation.as_deref().unwrap_or(self.point.simulation.as_ref());
         let window = if is_short {
             document[key::FAULT.path] = json!([]);
             self.shorten(&mut document, &mut drawn, (is_blackout, style), dice)
         } else {
-            [
-                workload.start.saturating_sub(self.start_up),
-                part(workload.until.unwrap_or(setup.horizon).saturating_sub(workload.start), 2),
-            ]
+            self.own_window()
         };
         if style != Style::Swarm && is_short && dice.one_in(2) {
             self.contend(&mut document, &mut drawn, dice);
@@ -284,12 +314,8 @@ impl<'a> Base<'a> {
             set(&mut document, key::FIFO.path, json!(dice.one_in(3)));
             drawn.push(key::FIFO.path.to_owned());
         }
-        // No crash can come during a sync that takes no time.
-        let is_instant = *key::SYNC.at(&document) == json!(Duration::ZERO);
-        if Policy::of(self.point.entry).aims_at_disk && is_instant && !(self.is_set)(key::SYNC.path)
-        {
-            set(&mut document, key::SYNC.path, json!("100us"));
-            drawn.push(key::SYNC.path.to_owned());
+        if self.is_of_machines() {
+            self.draw_conditions(&mut document, &mut drawn, dice);
         }
         let stage = Stage {
             has_program: (self.is_set)(key::ATTACK.path)
@@ -301,10 +327,16 @@ impl<'a> Base<'a> {
         let own = document[key::FAULT.path].as_array().cloned().unwrap_or_default();
         let mut schedule = match style {
             _ if is_blackout => stage.blackout(),
+            Style::Swarm if self.is_of_machines() => {
+                stage.schedule(self.number_among_short(turn).unwrap_or(turn), dice)
+            }
             Style::Swarm => stage.schedule(turn, dice),
             Style::Storm => stage.storm(dice),
             Style::Liars => stage.only_liars(dice),
             Style::Series => stage.opening(turn, dice),
+            Style::Episodes | Style::Tour(_) | Style::FirstBoot => {
+                unreachable!("machines draw these")
+            }
         };
         // The checkers of other problems would hold the sender to its own value, since they take it for correct.
         if style == Style::Storm
@@ -320,15 +352,15 @@ impl<'a> Base<'a> {
             drawn.push(key::LOSES_ALL.path.to_owned());
         }
         for fault in &mut schedule {
-            self.postpone(fault, ["at", "until"]);
+            self.postpone(fault, &["at", "until"]);
         }
         document[key::FAULT.path] = json!([own, schedule].concat());
         let way = if is_short { SHORT } else { "drawn settings and faults, at full length" };
         Drawn { document, way, paths: drawn, window: (style == Style::Series).then_some(window) }
     }
 
-    pub(super) fn postpone(&self, table: &mut Json, keys: [&str; 2]) {
-        for key in keys.into_iter().filter(|_| self.start_up > Duration::ZERO) {
+    pub(super) fn postpone(&self, table: &mut Json, keys: &[&str]) {
+        for &key in keys.iter().filter(|_| self.start_up > Duration::ZERO) {
             if let Some(time) = table[key].as_str().and_then(|text| text.parse::<Duration>().ok()) {
                 table[key] = json!(self.start_up + time);
             }
@@ -355,7 +387,8 @@ impl<'a> Base<'a> {
                 events(has_leader)
             },
             only: self.only,
-            disk_events: self.disk_events.load(Relaxed),
+            disk_events: self.learned.disk_events.load(Relaxed),
+            has_broadcasts: self.learned.has_broadcasts.load(Relaxed),
             policy,
             has_leader,
             hands_over: simulation.hands_over(),

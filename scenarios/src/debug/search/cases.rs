@@ -1,9 +1,8 @@
 //! The cases of a search, by their numbers.
 
-use std::sync::atomic::Ordering::Relaxed;
-
 use records::guard::guarded;
 use serde_json::{Value as Json, json};
+use sim_core::machine::Evidence;
 use sim_core::milestone::Milestones;
 
 use super::base::{AS_WRITTEN, Base, Drawn, SHORT, Series, Style, guarantees};
@@ -73,8 +72,9 @@ impl<'a> Swarm<'a> {
     /// The cases of a test, which keep the faults and the load that it has written.
     pub(crate) fn of_test(scenario: &'a Scenario, only: Option<&'a [&'a str]>, first: u64) -> Self {
         let mut swarm = Self::new(scenario);
+        let first_turn = first / swarm.base_count();
         for base in &mut swarm.bases {
-            (base.only, base.first_of_test) = (only, Some(first));
+            (base.only, base.first_turn) = (only, first_turn);
             base.is_whole = ["fault", "horizon", key::RATE.path, key::START.path, key::UNTIL.path]
                 .into_iter()
                 .any(&base.is_set);
@@ -90,11 +90,36 @@ impl<'a> Swarm<'a> {
         })
     }
 
-    /// Learns how many disk events there are to aim at. No batch of a test depends on the threads, so its cases still repeat.
-    pub(super) fn learn(&self, case: &Case, outcome: &Outcome) {
-        if Policy::of(case.point.entry).aims_at_disk {
-            let events = disk_events(outcome);
-            self.bases[case.base].disk_events.fetch_max(events, Relaxed);
+    pub(super) const fn base_count(&self) -> u64 {
+        self.bases.len() as u64
+    }
+
+    /// The point that the case with this number is drawn around, and the turn of the case there.
+    fn base_of(&self, number: u64) -> (&Base<'a>, u64) {
+        (&self.bases[(number % self.base_count()) as usize], number / self.base_count())
+    }
+
+    /// The main kinds of fault that its cases have. A job has incidents instead.
+    pub(super) fn main_kinds(&self) -> Vec<&'static str> {
+        let base = &self.bases[0];
+        let kinds = base.stage(base.point.simulation.as_ref()).main_kinds();
+        Vec::from_iter(kinds.into_iter().map(|(name, _)| name).filter(|_| base.job().is_none()))
+    }
+
+    pub(super) fn has_first_boot(&self) -> bool {
+        self.bases.iter().all(Base::has_first_boot)
+    }
+
+    pub(super) fn has_written_faults(&self) -> bool {
+        let has_own = |base: &Base<'_>| !base.point.simulation.setup().faults.is_empty();
+        self.bases.iter().any(has_own)
+    }
+
+    /// Takes note of the run of the case with this number.
+    pub(super) fn learn(&self, number: u64, outcome: &Outcome, evidence: &Evidence, work: u64) {
+        let (base, turn) = self.base_of(number);
+        if base.is_of_machines() {
+            base.learn(turn, outcome, evidence, work);
         }
     }
 
@@ -131,14 +156,13 @@ impl<'a> Swarm<'a> {
         self.bases[case.base].can_be_shortened()
     }
 
-    /// The style of the case with this number, once a search has all styles. They take turns.
-    pub(super) fn style(&self, number: u64) -> Style {
-        let count = self.bases.len() as u64;
-        let (base, turn) = (&self.bases[(number % count) as usize], number / count);
-        let is_own_run =
-            turn.is_multiple_of(base.period()) && (base.is_written() || !base.expected.is_empty());
+    /// The style of the case with this number. They take turns, except early and late in a search.
+    pub(super) fn style(&self, number: u64, is_early: bool, is_late: bool) -> Style {
+        let (base, turn) = self.base_of(number);
+        let is_own_run = base.is_own_run(turn) && (base.is_written() || !base.expected.is_empty());
         match turn % 4 {
-            _ if is_own_run || !Policy::of(base.point.entry).sees_inside => Style::Swarm,
+            _ if base.is_of_machines() => base.style_of_machines(turn, is_late),
+            _ if is_early || is_own_run || base.job().is_some() => Style::Swarm,
             1 => Style::Storm,
             3 => Style::Series,
             _ if turn % 8 == 2 && base.point.simulation.contract().safety.byzantine > 0 => {
@@ -209,13 +233,13 @@ impl<'a> Swarm<'a> {
 
     /// Whether a run that stalled was only slow: it does not stall with a longer liveness timeout. Drawn timers may need that.
     pub(crate) fn recovers_with_longer_timeout(&self, case: &Case) -> bool {
-        const LONGER: u64 = 16;
+        let longer = if Policy::of(case.point.entry).is_slow(&case.point) { 4 } else { 16 };
         // What the scenario itself asks for is judged as it asks.
         if case.is_as_written() || (self.bases[case.base].is_set)("patience") {
             return false;
         }
         let setup = case.point.simulation.setup();
-        let patience = setup.patience.unwrap_or(self.bases[case.base].patience) * LONGER;
+        let patience = setup.patience.unwrap_or(self.bases[case.base].patience) * longer;
         let mut document = case.point.resolved();
         document[key::LIMITS.path] = self.base(case)[key::LIMITS.path].clone();
         document[key::PATIENCE.path] = json!(patience);
@@ -235,20 +259,14 @@ impl<'a> Swarm<'a> {
         )
     }
 
-    /// Lifts the limit of the search on the events of a case.
-    pub(crate) fn lift_limit(&self, case: &mut Case) {
+    /// The case without the limit of the search on its events.
+    pub(super) fn without_limit(&self, case: &Case) -> Case {
         let mut document = case.point.resolved();
         document[key::LIMITS.path] = self.base(case)[key::LIMITS.path].clone();
         let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
-        if let Ok(point) = point {
-            case.point = point;
-        }
+        let point = point.unwrap_or_else(|_| unreachable!("it was valid with a lower limit"));
+        Case { point, drawn: case.drawn.clone(), series: case.series.clone(), ..*case }
     }
-}
-
-/// How many disk events a run of machines has had. Their first mark counts those, and any others are goals of their programs.
-pub(super) fn disk_events(outcome: &Outcome) -> u64 {
-    outcome.marks.first().map_or(0, |(_, count)| *count)
 }
 
 #[cfg(test)]

@@ -25,6 +25,8 @@ pub(super) struct Stage<'a> {
     pub(super) policy: &'static Policy,
     /// How many writes and syncs of hosted code a fault can wait for.
     pub(super) disk_events: u64,
+    /// Whether a fault can wait for a broadcast of such code.
+    pub(super) has_broadcasts: bool,
     pub(super) has_leader: bool,
     /// Whether an attack of the protocol's own is chosen, which only the strategy `program` carries out.
     pub(super) has_program: bool,

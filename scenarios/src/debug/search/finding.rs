@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use rayon::prelude::*;
+use records::guard::guarded;
 use sim_core::outcome::Outcome;
 
 use super::base::Style;
@@ -14,7 +15,7 @@ use crate::base::error::Error;
 use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::debug::shrink::{
-    self, Failure, MOST_TRIES, OTHERS, Rules, Shrunk, Source, Task, Unwritten, cost,
+    self, CALL, Failure, MOST_TRIES, OTHERS, Rules, Shrunk, Source, Task, Unwritten, cost,
 };
 use crate::load::point::Point;
 
@@ -24,7 +25,8 @@ const SHRINKING: u64 = 40_000_000;
 /// A test has one thread and less patience. It gets this much work, or that of so many runs like the one that failed.
 const SHRINKING_IN_A_TEST: u64 = 2_500_000;
 const RUNS_IN_A_TEST: u64 = 150;
-const RUNS_OF_MACHINES: u64 = 30;
+const SHRINKING_OF_PROGRAMS: u64 = 50_000_000;
+const RUNS_OF_PROGRAMS: u64 = 20;
 const SEEDS_IN_A_TEST: Seeds = Seeds::Range(0, 4);
 
 /// The search for a short case takes at most this fraction of the work of shrinking.
@@ -61,16 +63,17 @@ fn subject_of(point: &Point, outcome: &Outcome) -> Option<String> {
 }
 
 impl Search<'_> {
-    /// Saves, announces and shrinks a finding. `next` is the number of the first case that was not tried.
-    pub(super) fn keep(&self, finding: &mut Finding, next: u64, observer: &mut dyn Observer) {
-        self.swarm.lift_limit(&mut finding.run.case);
-        let case = &finding.run.case;
+    /// Saves, announces and shrinks a finding.
+    pub(super) fn keep(&self, finding: &mut Finding, tally: &Tally, observer: &mut dyn Observer) {
+        let case = &self.swarm.without_limit(&finding.run.case);
         let subject = &subject_of(&case.point, &finding.run.outcome);
 
+        // A run of programs is too slow to be made again before it is saved.
+        let known = case.point.simulation.programs().map(|_| &finding.run.outcome);
         // Without any work, shrinking only writes the case down.
-        let Some(whole) = self.shrink(case, 0, subject, &|_| {}, observer) else { return };
+        let Some(whole) = self.shrink((case, known), 0, subject, &|_| {}, observer) else { return };
         let mut origin = Origin::new(self.request, self.swarm.origin(case), &whole.failure);
-        origin.files = observer.files(&case.point);
+        origin.files = observer.files(&case.point, &tally.evidence);
         let file = Path::new(&self.request.scenario.shown).file_name().unwrap_or_default();
         let source = Source {
             file: format!("../{}", file.to_string_lossy()),
@@ -89,16 +92,26 @@ impl Search<'_> {
         let name = if is_of_program { "program-fails" } else { &whole.failure.reason };
         let file = self.request.corpus.add(name, &text);
         finding.kept = Some(Kept { shrunk: whole, drawn: case.drawn.clone(), text, file });
+        self.watch.set_state(String::new());
         observer.found(finding);
+        let is_saved = finding.kept.as_ref().is_some_and(|kept| kept.file.is_ok());
+        let saved = if is_saved { "is saved" } else { "cannot be saved" };
+        self.watch.set_state(format!("shrinking; the smallest case so far {saved}"));
 
         let kept = finding.kept.as_mut().expect("it was saved above");
-        let has_programs = case.point.simulation.programs().is_some();
-        let runs = if has_programs { RUNS_OF_MACHINES } else { RUNS_IN_A_TEST };
-        let work = match self.request.test {
-            Some(_) => SHRINKING_IN_A_TEST.max(runs * cost(finding.run.events, self.event_cost())),
-            None => SHRINKING,
+        let programs = finding.run.case.point.simulation.programs();
+        let (has_programs, of_run) =
+            (programs.is_some(), cost(finding.run.events, self.event_cost()));
+        let work = match (&self.request.test, programs) {
+            (_, Some(programs)) => {
+                let of_run = of_run + programs.last_evidence().calls * CALL;
+                SHRINKING_OF_PROGRAMS.max(RUNS_OF_PROGRAMS * of_run)
+            }
+            (Some(_), None) => SHRINKING_IN_A_TEST.max(RUNS_IN_A_TEST * of_run),
+            (None, None) => SHRINKING,
         };
-        let tally = Tally::new(next, Budget::Work(work / SHORT_SEARCH_DIVISOR));
+        let tally =
+            Tally::new(tally.next, Budget { work: work / SHORT_SEARCH_DIVISOR, ..Budget::ENDLESS });
         let short = self.short_case(&finding.run, &kept.shrunk.failure, tally, observer);
         let case = short.as_ref().unwrap_or(case);
 
@@ -109,9 +122,16 @@ impl Search<'_> {
                 _ = Corpus::replace(file, &text_of(shrink::draft(&case.point, case.seed, smaller)));
             }
         };
-        let Some(shrunk) = self.shrink(case, work, subject, &save, observer) else { return };
+        let (mut shrunk, known) = (None, known.filter(|_| short.is_none()));
+        self.watched(|| shrunk = self.shrink((case, known), work, subject, &save, observer));
+        let Some(shrunk) = shrunk else { return };
 
-        kept.text = text_of(shrink::regression(&case.point, case.seed, &shrunk, None));
+        // The other seeds and the longer horizon of a test take further runs.
+        let is_hurried = self.watch.is_stopped() && has_programs;
+        kept.text = text_of(match is_hurried {
+            true => shrink::draft(&case.point, case.seed, &shrunk),
+            false => shrink::regression(&case.point, case.seed, &shrunk, None),
+        });
         kept.shrunk = shrunk;
         kept.drawn.clone_from(&case.drawn);
         if let Some(file) = file
@@ -132,12 +152,14 @@ impl Search<'_> {
     ) -> Option<Case> {
         // Setting a run up costs as much as two thousand events, so little is gained below that.
         let is_long = cost(long.events, self.event_cost()) > 3 * cost(0, 1);
-        if !is_long || long.case.is_short() || !self.swarm.has_short_cases(&long.case) {
+        // A storm of machines has its own way to become short.
+        let is_storm = !long.case.point.simulation.workload().operations.is_empty();
+        if !is_long || is_storm || long.case.is_short() || !self.swarm.has_short_cases(&long.case) {
             return None;
         }
 
-        while tally.progress() < 100 && !observer.is_stopped() {
-            let (count, _) = self.batch_size(&tally);
+        while !tally.is_spent() && !observer.is_stopped() && !self.watch.is_stopped() {
+            let count = if self.request.test.is_some() { 1 } else { self.batch_size(&tally).0 };
             let run_at = |place: usize| {
                 let case = self.swarm.case(
                     tally.next.wrapping_add(place as u64),
@@ -145,30 +167,31 @@ impl Search<'_> {
                     Style::Swarm,
                 )?;
                 let is_wanted = case.is_short() && case.base == long.case.base;
-                (is_wanted && !observer.is_stopped()).then(|| self.run_case(case))
+                (is_wanted && !observer.is_stopped()).then(|| self.run_case(case).ok())?
             };
             let runs: Vec<_> = (0..count).into_par_iter().with_max_len(1).map(run_at).collect();
 
             for run in runs {
-                tally.spend(run.as_ref().map_or(0, |run| run.events), self.event_cost());
+                let programs = run.as_ref().and_then(|run| run.case.point.simulation.programs());
+                let calls = programs.map_or(0, |programs| programs.last_evidence().calls);
+                tally.spend(run.as_ref().map_or(0, |run| run.events), self.event_cost(), calls);
                 if let Some(run) = run
                     && self.failure_of(&run).as_ref() == Some(failure)
                     && subject_of(&run.case.point, &run.outcome)
                         == subject_of(&long.case.point, &long.outcome)
-                    && let Some(Run { mut case, .. }) = self.confirmed(run)
+                    && let Some(Run { case, .. }) = self.confirmed(run)
                 {
-                    self.swarm.lift_limit(&mut case);
-                    return Some(case);
+                    return Some(self.swarm.without_limit(&case));
                 }
             }
         }
         None
     }
 
-    /// `None` if the case does not fail again.
+    /// `None` if the case does not fail again. It is not run again if its outcome is given.
     fn shrink(
         &self,
-        case: &Case,
+        (case, outcome): (&Case, Option<&Outcome>),
         work: u64,
         subject: &Option<String>,
         progress: &(dyn Fn(&Shrunk) + Sync),
@@ -189,9 +212,10 @@ impl Search<'_> {
                 self.known(point, outcome).is_some() || subject_of(point, outcome) != *subject
             },
             progress,
-            is_stopped: &|| observer.is_stopped(),
+            is_stopped: &|| observer.is_stopped() || self.watch.is_stopped(),
         };
-        shrink::under(&task, rules).ok()
+        let run = || guarded(case.point.simulation.as_ref(), case.seed);
+        shrink::under(&task, rules, outcome.cloned().unwrap_or_else(run)).ok()
     }
 
     /// What the user has written stays, because a failure without it may have another cause.

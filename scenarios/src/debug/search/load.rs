@@ -47,7 +47,7 @@ impl Base<'_> {
                 _ if is_blackout => 24,
                 Style::Swarm => dice.pick(&[3, 6, 12, 24, 60]),
                 Style::Liars => 150,
-                Style::Storm | Style::Series => dice.pick(&[12, 12, 24, 24, 24, 60, 60, 150]),
+                _ => dice.pick(&[12, 12, 24, 24, 24, 60, 60, 150]),
             };
             let rate = requests as f64 * 1e3 / span.as_millis_f64();
             let keys = [
@@ -58,7 +58,7 @@ impl Base<'_> {
             for (key, value) in keys {
                 document[key::WORKLOAD.path][key] = value;
             }
-            self.postpone(&mut document[key::WORKLOAD.path], ["start", "until"]);
+            self.postpone(&mut document[key::WORKLOAD.path], &["start", "until"]);
         } else if dice.one_in(3) && self.point.simulation.premises().asked_within.is_none() {
             load.push(("ready_after", json!(format!("0ms..{span}"))));
         }

@@ -5,20 +5,23 @@
 //! 1. It replays the cases that earlier searches have saved in its [`Corpus`].
 //! 2. It draws cases by swarm testing (Groce and others, ISSTA 2012): each has its own settings and its own few kinds of
 //!    fault. After a while, one case in four is a [`storm`], and another has a fault that is [aimed](aim) at a step of
-//!    an earlier run. Some runs are repeated, to check that they are deterministic.
+//!    an earlier run. [Machines](machines) have styles of their own. Some runs are repeated, to check that they are deterministic.
 //! 3. It saves the first counterexample and announces it. Shrinking can take long, and must not put a finding at risk.
 //! 4. It shrinks that case, and improves the file as it goes.
 //!
-//! Budgets count events and runs, so the result depends neither on the machine's speed nor on the number of threads.
+//! Budgets count work and runs, so the result depends neither on the machine's speed nor on the number of threads.
 
 mod dice;
 mod faults;
 mod recovery;
 mod storm;
+mod episodes;
+mod stretches;
 mod aim;
 mod base;
 mod settings;
 mod load;
+mod machines;
 mod cases;
 mod origin;
 mod corpus;
@@ -26,22 +29,28 @@ mod determinism;
 mod known;
 mod replay;
 mod tally;
+mod watch;
 mod draw;
+mod report;
 mod finding;
 #[cfg(feature = "command-line")]
 pub(crate) mod necessity;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::path::Path;
+use std::sync::OnceLock;
 
-use sim_core::outcome::Outcome;
+use sim_core::machine::Evidence;
+use sim_core::progress::Probe;
 
 use self::cases::Swarm;
 pub(crate) use self::corpus::Corpus;
 pub(crate) use self::determinism::FIRST_RUN;
+pub(crate) use self::episodes::MAIN_KINDS;
 pub(crate) use self::finding::Finding;
-use self::replay::Replayed;
+pub(crate) use self::report::Report;
+pub use self::report::undecided;
 pub(crate) use self::tally::{Budget, Tally};
+pub(crate) use self::watch::{Display, Watch};
 use crate::base::edit::Edits;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
@@ -70,26 +79,13 @@ pub(crate) struct TestModel<'a> {
 
 /// The client of a search.
 pub(crate) trait Observer: Sync {
-    /// Asked before each run of a saved case, of which there can be hundreds.
-    fn may_replay(&self, _file: &Path) -> bool {
-        true
-    }
-
-    /// Asked before each batch of runs.
-    fn goes_on(&mut self, _tally: &Tally) -> bool {
-        true
-    }
-
-    /// Hears once of each drawn case that was run.
-    fn ran(&mut self, _point: &Point, _outcome: &Outcome) {}
-
-    /// Asked before each run of a batch. After an interruption, the others are not made.
-    fn is_interrupted(&self) -> bool {
-        false
+    /// Returns what the drawn case has shown that has just been run, unless its simulation knows that.
+    fn ran(&mut self) -> Evidence {
+        Evidence::default()
     }
 
     /// The digests of the real files that the runs have read so far, by their paths.
-    fn files(&self, _point: &Point) -> BTreeMap<String, String> {
+    fn files(&self, _point: &Point, _evidence: &Evidence) -> BTreeMap<String, String> {
         BTreeMap::new()
     }
 
@@ -97,31 +93,27 @@ pub(crate) trait Observer: Sync {
     fn found(&mut self, finding: &Finding);
 
     /// Whether shrinking is to end before its budget does.
-    fn is_stopped(&self) -> bool;
-}
-
-/// What a search has tried and found.
-pub(crate) struct Report {
-    pub(crate) replayed: Replayed,
-    pub(crate) tally: Tally,
-    pub(crate) finding: Option<Finding>,
-    /// Where two runs of one seed differ first.
-    pub(crate) difference: Option<String>,
+    fn is_stopped(&self) -> bool {
+        false
+    }
 }
 
 pub(crate) struct Search<'a> {
     request: &'a Request<'a>,
+    watch: &'a Watch<'a>,
     swarm: Swarm<'a>,
+    /// One for each thread, while it runs.
+    probes: OnceLock<Vec<Probe>>,
 }
 
 impl<'a> Search<'a> {
-    pub(crate) fn new(request: &'a Request<'a>) -> Self {
+    pub(crate) fn new(request: &'a Request<'a>, watch: &'a Watch<'a>) -> Self {
         assert!(!request.scenario.points.is_empty(), "cases are drawn around a point");
         let swarm = match &request.test {
             Some(test) => Swarm::of_test(request.scenario, test.kinds, request.first),
             None => Swarm::new(request.scenario),
         };
-        Self { request, swarm }
+        Self { request, watch, swarm, probes: OnceLock::new() }
     }
 
     /// Whether cases have faults of this kind.
@@ -129,12 +121,33 @@ impl<'a> Search<'a> {
         self.swarm.draws(kind)
     }
 
+    /// Makes runs that end with the search. `None` if it has ended.
+    fn watched<T>(&self, runs: impl FnOnce() -> T) -> Option<T> {
+        let probes = self.probes.get().expect("the search has begun");
+        let probe = &probes[rayon::current_thread_index().unwrap_or(0) % probes.len()];
+        if self.watch.is_stopped() { None } else { probe.watch(runs) }
+    }
+
+    /// Runs on the threads of the caller's pool.
     pub(crate) fn run(&self, observer: &mut dyn Observer) -> Report {
+        let mut report = self.watch.around(Watch::is_stopped, |probes| {
+            self.probes.set(probes.to_vec()).expect("a search runs once");
+            self.until_failure(observer)
+        });
+        report.is_interrupted = self.watch.is_interrupted();
+        report.gaps = self.gaps(&report);
+        report
+    }
+
+    fn until_failure(&self, observer: &mut dyn Observer) -> Report {
         let mut report = Report {
-            replayed: self.replay(observer),
+            replayed: self.replay(),
             tally: Tally::new(self.request.first, self.request.budget),
             finding: None,
             difference: None,
+            cancelled: None,
+            is_interrupted: false,
+            gaps: Vec::new(),
         };
 
         // A test has failed with its first failure. Other searches go on, and look for a different one.
@@ -142,7 +155,7 @@ impl<'a> Search<'a> {
         if self.request.test.is_some() && (failing.is_some() || !report.replayed.invalid.is_empty())
         {
             report.difference =
-                failing.and_then(|saved| determinism::difference(&saved.point, &saved.outcome));
+                failing.and_then(|saved| self.difference(&saved.point, &saved.outcome));
             return report;
         }
         for saved in &report.replayed.failing {
@@ -150,15 +163,16 @@ impl<'a> Search<'a> {
         }
 
         let mut open_series = VecDeque::new();
-        while report.tally.progress() < 100 && observer.goes_on(&report.tally) {
+        while self.goes_on(&report.tally) && !self.watch.is_stopped() {
+            self.watch.set_progress(report.tally.progress(), report.tally.runs);
             let batch = self.draw_batch(&mut report.tally, &mut open_series, observer);
-            report.difference = batch.difference;
+            (report.difference, report.cancelled) = (batch.difference, batch.cancelled);
 
             if let Some(run) = batch.counterexample {
                 let mut finding = Finding::new(run, report.tally.runs);
                 // A case that does not repeat can be neither shrunk nor replayed.
                 if report.difference.is_none() {
-                    self.keep(&mut finding, report.tally.next, observer);
+                    self.keep(&mut finding, &report.tally, observer);
                 }
                 report.finding = Some(finding);
             }

@@ -53,7 +53,7 @@ impl Stage<'_> {
 
         // The second fault interrupts the recovery, or takes what the process has found in the page cache.
         let mut second = fault(if self.draws(crash) { crash } else { KILL });
-        if dice.one_in(4) {
+        if dice.one_in(4) && !self.needs_restart(name) {
             second["nth"] = json!(nth + 1 + dice.below(8));
             second["until"] = time(until + lasts);
         } else {
@@ -61,6 +61,12 @@ impl Stage<'_> {
             second["after"] = time(lasts + dice.around(uptime));
         }
         Some(vec![fault(name), second])
+    }
+
+    /// Whether a restart has to follow a fault of this kind. Careful code may refuse all writes after an error of its disk,
+    /// so only a test that names such errors expects it to go on by itself.
+    fn needs_restart(&self, name: &str) -> bool {
+        self.only.is_none() && [Kind::DiskFull.name(), Kind::DiskFail.name()].contains(&name)
     }
 
     pub(super) fn has_blackouts(&self) -> bool {
@@ -119,7 +125,8 @@ impl Stage<'_> {
     /// What an error of the disk has damaged shows only when the files are read again. So a kill follows some of them.
     pub(super) fn kill_after_disk_error(&self, fault: &Json, dice: &mut Dice) -> Option<Json> {
         let is_disk_error = matches!(form::kind_of(fault), Some(Kind::DiskFull | Kind::DiskFail));
-        if !self.policy.aims_at_disk || !is_disk_error || dice.one_in(2) {
+        let is_needed = self.needs_restart(fault["kind"].as_str()?);
+        if !self.policy.aims_at_disk || !is_disk_error || dice.one_in(2) && !is_needed {
             return None;
         }
 
@@ -137,7 +144,12 @@ impl Stage<'_> {
             fault[key].as_str().and_then(|text| text.parse().ok()).unwrap_or_default()
         };
         let start = if fault["at"].is_null() { "after" } else { "at" };
-        kill[start] = time(span_at(start) + dice.within(span_at("for") * 2));
+        let lasts = span_at("for").max(span_at("restart_after"));
+        kill[start] = time(span_at(start) + dice.within(lasts * 2));
+        if is_needed {
+            kill["target"] = json!("all");
+            kill[start] = time(span_at(start) + lasts + dice.around(lasts));
+        }
         Some(kill)
     }
 }

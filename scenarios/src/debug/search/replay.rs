@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use records::guard::guarded;
+use records::guard::{counted, guarded};
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind};
 use sim_core::outcome::{Outcome, Verdict};
 
+use super::Search;
 use super::base::guarantees;
 use super::origin::Origin;
-use super::{Observer, Search};
 use crate::base::diagnostic::clean;
 use crate::base::seeds::Seeds;
 use crate::base::{key, text_file};
@@ -23,7 +23,8 @@ use crate::load::label::protocol_name;
 use crate::load::point::{self, Edit, Point};
 use crate::load::scenario::{self, Overrides};
 
-/// The writes and syncs at which a saved crash is aimed anew, and the seeds for each.
+/// The saved crashes that are aimed anew, the writes and syncs at which each is, and the seeds for each.
+const MOST_CRASHES: usize = 2;
 const MOST_MARKS: u64 = 16;
 const SEEDS_OF_A_MARK: u64 = 3;
 
@@ -86,17 +87,14 @@ impl Saved {
         &self,
         variant: &Point,
         most_seeds: u64,
-        observer: &dyn Observer,
+        search: &Search<'_>,
         is_known: &mut impl FnMut(&Point, &Outcome) -> bool,
     ) -> Option<(Failure, Outcome)> {
         let seeds = &self.seeds;
         for place in 0..seeds.len().min(most_seeds) {
-            if !observer.may_replay(&self.file) {
-                return None;
-            }
-
-            let outcome =
-                judged(guarded(variant.simulation.as_ref(), seeds.get(place)), &self.expected);
+            let (outcome, _) =
+                search.watched(|| counted(variant.simulation.as_ref(), seeds.get(place)))?;
+            let outcome = judged(outcome, &self.expected);
             let Some(failure) = Failure::of(&outcome) else { continue };
             if is_known(variant, &outcome) {
                 continue;
@@ -143,18 +141,19 @@ impl Saved {
 }
 
 impl Search<'_> {
-    pub(super) fn replay(&self, observer: &dyn Observer) -> Replayed {
+    pub(super) fn replay(&self) -> Replayed {
         let mut replayed = Replayed::default();
         for (file, origin) in self.request.corpus.cases() {
             match self.open(&file, origin) {
-                Ok(saved) => self.replay_case(saved, observer, &mut replayed),
+                Ok(saved) => self.replay_case(saved, &mut replayed),
                 Err(reason) => replayed.invalid.push((file, reason)),
             }
         }
         replayed
     }
 
-    fn replay_case(&self, mut saved: Saved, observer: &dyn Observer, replayed: &mut Replayed) {
+    fn replay_case(&self, mut saved: Saved, replayed: &mut Replayed) {
+        self.watch.set_state(format!("replaying {} and its variants", saved.file.display()));
         replayed.count += 1;
         replayed.notes.extend(note_of_left_out(&saved.file.to_string_lossy(), saved.left_out));
         replayed.files.push((saved.file.clone(), saved.origin.files.clone()));
@@ -163,10 +162,10 @@ impl Search<'_> {
         let mut is_known = |point: &Point, outcome: &Outcome| {
             self.known(point, outcome).inspect(|text| known = Some(*text)).is_some()
         };
-        let mut found = saved.first_failure(&saved.point, u64::MAX, observer, &mut is_known);
-        if found.is_none() && observer.may_replay(&saved.file) {
+        let mut found = saved.first_failure(&saved.point, u64::MAX, self, &mut is_known);
+        if found.is_none() && !self.watch.is_stopped() {
             for variant in self.aimed_anew(&saved).iter().filter_map(build) {
-                found = saved.first_failure(&variant, SEEDS_OF_A_MARK, observer, &mut is_known);
+                found = saved.first_failure(&variant, SEEDS_OF_A_MARK, self, &mut is_known);
                 if found.is_some() {
                     saved.point = variant;
                     break;
@@ -295,17 +294,20 @@ impl Search<'_> {
         let mut calm = document.clone();
         calm[key::FAULT.path] = json!([]);
         let marks: u64 = build(&calm).map_or(0, |point| {
-            let outcome = guarded(point.simulation.as_ref(), saved.seeds.get(0));
-            super::cases::disk_events(&outcome)
+            let outcome = self.watched(|| guarded(point.simulation.as_ref(), saved.seeds.get(0)));
+            outcome.as_ref().map_or(0, super::machines::disk_events)
         });
 
         let mut variants = vec![document.clone()];
         let faults = &saved.point.simulation.setup().faults;
-        for (place, spec) in faults.iter().enumerate().skip(self.written_faults()) {
-            if spec.fault.kind() == FaultKind::Crash && spec.fault.exit() != Exit::Reset {
-                variants
-                    .extend((1..=marks.min(MOST_MARKS)).map(|nth| aimed(&document, place, nth)));
-            }
+        let is_crash = |place: &usize| {
+            let fault = &faults[*place].fault;
+            fault.kind() == FaultKind::Crash && fault.exit() != Exit::Reset
+        };
+        // The last ones of a storm are nearest to its failure.
+        for place in (self.written_faults()..faults.len()).filter(is_crash).rev().take(MOST_CRASHES)
+        {
+            variants.extend((1..=marks.min(MOST_MARKS)).map(|nth| aimed(&document, place, nth)));
         }
         variants
     }

@@ -1,31 +1,52 @@
 //! The budget of a search, and what its runs have covered.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use sim_core::machine::Evidence;
 use sim_core::outcome::{Judgement, Outcome};
 use sim_core::time::{Duration, Time};
 
 use super::base::guarantees;
 use super::cases::{Case, Swarm};
+use super::machines::FIRST_BOOT;
 use crate::base::key;
 use crate::base::registry;
-use crate::debug::shrink::{Failure, cost};
+use crate::debug::policy::Policy;
+use crate::debug::shrink::{CALL, Failure, cost};
 use crate::load::point::Point;
 
-/// When a search ends.
+/// The work of a test, which is about 45 processor seconds, and its most cases.
+const WORK_OF_A_TEST: u64 = 180_000_000;
+pub(super) const CASES_OF_A_TEST: u64 = 256;
+
+/// The last part of a search of machines is for their first boot.
+const LATE_DIVISOR: u64 = 10;
+
+/// A search ends when one of these is used up.
 #[derive(Clone, Copy)]
-pub(crate) enum Budget {
-    /// After at most so many simulated events.
-    Events(u64),
-    /// After so much work, in events of Raft; see [`cost`].
-    Work(u64),
-    /// After so many cases.
-    Cases(u64),
+pub(crate) struct Budget {
+    /// Simulated events. No run goes beyond them.
+    pub(crate) events: u64,
+    /// In events of Raft; see [`cost`]. A test goes on beyond it until it has covered each main kind of fault.
+    pub(crate) work: u64,
+    pub(crate) cases: u64,
+}
+
+impl Budget {
+    pub(crate) const ENDLESS: Self = Self { events: u64::MAX, work: u64::MAX, cases: u64::MAX };
+
+    /// That of a test, unless its user has set the number of its runs.
+    pub(crate) const fn of_test(runs: Option<u64>) -> Self {
+        match runs {
+            Some(cases) => Self { cases, ..Self::ENDLESS },
+            None => Self { work: WORK_OF_A_TEST, cases: CASES_OF_A_TEST, ..Self::ENDLESS },
+        }
+    }
 }
 
 impl Default for Budget {
     fn default() -> Self {
-        Self::Cases(0)
+        Self::ENDLESS
     }
 }
 
@@ -56,6 +77,15 @@ pub(crate) struct Tally {
     pub(crate) known: BTreeMap<String, u64>,
     /// The first failure of the scenario as it is written that lies outside the fault model.
     pub(crate) outside: Option<String>,
+    /// The kinds of fault that some run has had, and for each kind the runs in which the kernel saw it take effect.
+    pub(super) tried: BTreeSet<&'static str>,
+    struck: BTreeMap<&'static str, u64>,
+    /// The runs with faults in the first boot.
+    pub(crate) first_boots: u64,
+    /// The sum over all runs of machines.
+    pub(crate) evidence: Evidence,
+    /// The operations that have succeeded where the scenario ran as it is and without a fault, and all of those.
+    pub(crate) calm_operations: [u64; 2],
     /// For each point whose own schedule was run: whether one of these runs came to its end.
     is_completed: BTreeMap<usize, bool>,
 }
@@ -67,12 +97,44 @@ impl Tally {
 
     /// The share of the budget that is used, in per cent.
     pub(crate) fn progress(&self) -> u64 {
-        let (used, all) = match self.budget {
-            Budget::Events(all) => (self.events, all),
-            Budget::Work(all) => (self.work, all),
-            Budget::Cases(all) => (self.cases, all),
+        let Budget { events, work, cases } = self.budget;
+        let share = |(used, all): (u64, u64)| match used >= all {
+            true => 100,
+            false => (u128::from(used) * 100 / u128::from(all)) as u64,
         };
-        if used >= all { 100 } else { (u128::from(used) * 100 / u128::from(all)) as u64 }
+        [(self.events, events), (self.work, work), (self.cases, cases)]
+            .map(share)
+            .into_iter()
+            .fold(0, u64::max)
+    }
+
+    pub(super) fn is_spent(&self) -> bool {
+        self.progress() >= 100
+    }
+
+    /// The work that so many further cases are likely to take.
+    pub(super) fn work_of(&self, cases: u64) -> u64 {
+        self.work.checked_div(self.cases).unwrap_or(0) * cases
+    }
+
+    /// Whether the case at this place of the next batch is in the last part of the search. An endless search has such a
+    /// part after each budget of a test.
+    pub(super) fn is_late(&self, place: u64) -> bool {
+        let (work, cases) = (self.work + self.work_of(place), self.cases + place);
+        let is_last_part = |used: u64, all: u64| used >= all - all / LATE_DIVISOR;
+        match self.budget {
+            Budget { work: u64::MAX, cases: u64::MAX, .. } => {
+                is_last_part(work % WORK_OF_A_TEST, WORK_OF_A_TEST)
+            }
+            budget => is_last_part(work, budget.work) || is_last_part(cases, budget.cases),
+        }
+    }
+
+    /// For each kind of fault, the runs in which it reached the code.
+    pub(crate) fn reached(&self) -> BTreeMap<&'static str, u64> {
+        let mut runs = self.struck.clone();
+        runs.extend(&self.evidence.injected);
+        runs
     }
 
     /// Whether the limit on events has cut every run of some point as it is written.
@@ -81,11 +143,34 @@ impl Tally {
     }
 
     /// Charges a case. One without events costs something too, or a protocol that refuses all would be searched for ever.
-    pub(super) fn spend(&mut self, events: u64, event_cost: u64) {
+    /// Returns its work.
+    pub(super) fn spend(&mut self, events: u64, event_cost: u64, calls: u64) -> u64 {
+        let work = cost(events, event_cost) + calls * CALL;
         self.next = self.next.wrapping_add(1);
         self.cases += 1;
         self.events += events.max(1);
-        self.work += cost(events, event_cost);
+        self.work += work;
+        work
+    }
+
+    pub(super) fn add_faults(&mut self, case: &Case, outcome: &Outcome, evidence: Evidence) {
+        let (policy, specs) = (Policy::of(case.point.entry), &case.point.simulation.setup().faults);
+        let mut effective = BTreeSet::new();
+        for strike in &outcome.strikes {
+            let name = policy.name(&specs[strike.fault].fault);
+            self.tried.insert(name);
+            effective.extend((strike.changed > 0).then_some(name));
+        }
+        for name in effective {
+            *self.struck.entry(name).or_default() += 1;
+        }
+
+        self.first_boots += u64::from(case.way == FIRST_BOOT);
+        if case.is_as_written() && specs.is_empty() {
+            self.calm_operations[0] += evidence.succeeded;
+            self.calm_operations[1] += evidence.succeeded + evidence.failed + evidence.hung;
+        }
+        self.evidence.add(evidence);
     }
 
     pub(super) fn add(&mut self, case: &Case, outcome: &Outcome, swarm: &Swarm<'_>) {

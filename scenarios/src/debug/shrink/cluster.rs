@@ -154,6 +154,9 @@ impl Shrinker<'_> {
 
     /// Fewer clients, and no more requests than it takes.
     pub(super) fn ask_less(&mut self) {
+        if self.policy.shrinks_requests_first && self.has_listed_operations() {
+            return;
+        }
         let base = self.best.document.clone();
         let set = |key: &str, count: u64| with(&base, &below("workload", key), json!(count));
         let most = self.best.operations.min(COUNTED);
@@ -169,6 +172,9 @@ impl Shrinker<'_> {
 
     /// One request or two, with the faults as they are or with the first crash at one of the first marks.
     pub(super) fn ask_little(&mut self) {
+        if self.has_listed_operations() {
+            return;
+        }
         let crash = entries(&self.best.document)
             .iter()
             .position(|it| it["kind"] == FaultKind::Crash.name());

@@ -1,6 +1,6 @@
 //! A scenario as a tree of plain values: its places, what stands there, and what may be left out.
 
-use crate::base::values::at;
+use crate::base::{key, values::at};
 
 use serde_json::Value as Json;
 
@@ -128,13 +128,24 @@ pub(super) fn is_strike(path: &[Step]) -> bool {
         || matches!(path, [Step::Key(key)] if key == "fault")
 }
 
+/// More listed operations than this stay as they are written. Each try reads all of them, so the cost is quadratic.
+const FEW_OPERATIONS: usize = 12;
+
+fn is_in_operations(path: &[Step]) -> bool {
+    matches!(path, [_, Step::Key(key), Step::Index(_), ..] if key == "operations")
+}
+
 /// The document without what it would say all the same: `is_same` tells whether a document with
 /// something left out still says all that this one does. The `fixed` paths stay, even with their defaults.
 pub(super) fn terse(root: &Json, fixed: &[String], is_same: impl Fn(&Json) -> bool) -> Json {
+    let operations = key::OPERATIONS.at(root).as_array().map_or(0, Vec::len);
+    let is_skipped =
+        |path: &[Step]| is_strike(path) || operations > FEW_OPERATIONS && is_in_operations(path);
+
     let mut kept = root.clone();
     // From the back, so that what is left out moves nothing that is still to come; a table whose
     // keys are all gone goes after them.
-    for path in places(root).iter().rev().filter(|path| !is_strike(path)) {
+    for path in places(root).iter().rev().filter(|path| !is_skipped(path)) {
         let less = without(&kept, [path]);
         if fixed.iter().all(|path| at(&less, path) == at(root, path)) && is_same(&less) {
             kept = less;

@@ -18,6 +18,7 @@ mod schedule;
 mod simpler;
 mod settings;
 mod single;
+mod storm;
 mod written;
 mod trial;
 mod incidents;
@@ -26,6 +27,7 @@ mod passes;
 use records::guard::guarded;
 use serde_json::Value as Json;
 use sim_core::outcome::{Measure, Outcome};
+use sim_core::progress::Probe;
 use sim_core::settings::Origin;
 use sim_core::time::{Duration, Time};
 
@@ -141,13 +143,16 @@ pub fn shrink(
         progress: &|shrunk| progress(&shrunk.after, shrunk.tries),
         is_stopped: &|| false,
     };
-    under(task, rules)
+    under(task, rules, guarded(task.point.simulation.as_ref(), task.seed))
 }
 
 /// The work of a run, in events of Raft: to set it up takes about as long as so many of them.
 pub(crate) const fn cost(events: u64, event_cost: u64) -> u64 {
     events.saturating_mul(event_cost).saturating_add(SET_UP)
 }
+
+/// The work of a system call of a program.
+pub(crate) const CALL: u64 = 60;
 
 /// The work of building a scenario and beginning its run.
 const SET_UP: u64 = 2_000;
@@ -191,9 +196,12 @@ pub(crate) fn of_system(point: &Point, with_nodes: bool) -> Vec<String> {
     paths
 }
 
-/// Shrinks under some rules; the error is the outcome of a run that does not fail.
-pub(crate) fn under(task: &Task<'_>, rules: Rules<'_>) -> Result<Shrunk, Box<Outcome>> {
-    let outcome = guarded(task.point.simulation.as_ref(), task.seed);
+/// Shrinks the run with this outcome under some rules. The error is that outcome, if it is no failure.
+pub(crate) fn under(
+    task: &Task<'_>,
+    rules: Rules<'_>,
+    outcome: Outcome,
+) -> Result<Shrunk, Box<Outcome>> {
     // The violation of a guarantee must stay one, and not shrink to settings that permit it.
     let mut expected = rules.expected.to_vec();
     expected.retain(|property| !outcome.is_promised(property));
@@ -230,6 +238,7 @@ pub(crate) fn under(task: &Task<'_>, rules: Rules<'_>) -> Result<Shrunk, Box<Out
         work: rules.work,
         rules,
         policy: Policy::of(task.point.entry),
+        probe: Probe::attached().unwrap_or_default(),
     };
     shrinker.is_planted =
         task.point.simulation.setup().mutant.is_some() && shrinker.is_its_doing(&shrinker.before);
@@ -267,6 +276,8 @@ struct Shrinker<'a> {
     expected: Vec<String>,
     rules: Rules<'a>,
     policy: &'static Policy,
+    /// That of its caller, for the runs on other threads.
+    probe: Probe,
 }
 
 #[cfg(test)]
@@ -298,6 +309,7 @@ mod tests {
         let mut shrinker = Shrinker {
             rules,
             policy: Policy::of(point.entry),
+            probe: Probe::default(),
             task,
             failure,
             limit,

@@ -21,6 +21,18 @@ impl Shrinker<'_> {
             return self.pass(Self::hit_less_often);
         }
 
+        if self.policy.shrinks_requests_first && self.has_listed_operations() {
+            for pass in [
+                Self::cut_tail,
+                Self::cut_head,
+                Self::thin_faults,
+                Self::name_targets,
+                Self::thin_operations,
+            ] {
+                self.pass(pass);
+            }
+        }
+
         // Shorter runs make each later try of a program cheaper.
         while self.task.point.simulation.slowness() > 1 {
             let before = self.best.horizon;

@@ -12,7 +12,7 @@ use sim_core::trace::StepKind;
 use sim_core::workload::ClientsAt;
 
 use super::document::{below, without};
-use super::{Case, Failure, SET_UP, Shrinker, cost, judged, schedule, written};
+use super::{CALL, Case, Failure, SET_UP, Shrinker, cost, judged, schedule, written};
 use crate::load::point::{self, Point};
 
 /// The other seeds that most candidates are tried on; all of them only where one strike or one node
@@ -21,9 +21,6 @@ const FEW_SEEDS: u64 = 12;
 
 /// Other seeds of a program, whose runs take long.
 const SEEDS_OF_A_PROGRAM: u64 = 3;
-
-/// The work of booting real programs, which even the shortest of their runs has to do.
-const BOOT: u64 = 25_000;
 
 /// The runs that a candidate takes at most: those of the other seeds, of the task and of the best case.
 pub const SEEDS_OF_A_TRY: u64 = FEW_SEEDS + 2;
@@ -187,9 +184,10 @@ impl Shrinker<'_> {
         point: &Point,
         (seed, work): (u64, &AtomicU64),
     ) -> Option<Case> {
-        let (outcome, events) = counted(point.simulation.as_ref(), seed);
+        let (outcome, events) = self.probe.watch(|| counted(point.simulation.as_ref(), seed))?;
         let outcome = judged(outcome, &self.expected);
-        let start = if point.simulation.programs().is_some() { BOOT } else { SET_UP / 8 };
+        let calls = point.simulation.programs().map_or(0, |it| it.last_evidence().calls);
+        let start = SET_UP / 8 + calls * CALL;
         work.fetch_add(
             events.saturating_mul(point.simulation.event_cost()) + start,
             Ordering::Relaxed,

@@ -58,11 +58,12 @@ pub(crate) fn in_words(document: &Json, nodes: u32, faults: &[FaultSpec]) -> Str
 fn strike(spec: &FaultSpec) -> String {
     let when = match spec.when {
         When::At(at) => format!("at {at}"),
-        When::On { landmark, nth, after } => {
+        When::On { landmark, nth, after, since } => {
             // A protocol event is written as in the scenario.
             let name = serde_json::to_value(landmark).unwrap_or_default();
             let late = if after.is_zero() { String::new() } else { format!("{after} after ") };
-            format!("{late}on {} number {nth}", name.as_str().unwrap_or_default())
+            let from = if since.is_zero() { String::new() } else { format!(" since {since}") };
+            format!("{late}on {} number {nth}{from}", name.as_str().unwrap_or_default())
         }
     };
     let lasts = spec.lasts.map(|lasts| format!(" for {lasts}")).unwrap_or_default();

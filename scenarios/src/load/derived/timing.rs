@@ -627,7 +627,7 @@ impl Derivation<'_> {
         let end = |spec: &FaultSpec| {
             let first = match spec.when {
                 When::At(at) => at.max,
-                When::On { after, .. } => usual + after,
+                When::On { after, since, .. } => usual.max(since) + after,
             };
             let lasts = match &spec.fault {
                 Fault::Deploy { down, pause, .. } => {

@@ -1,14 +1,16 @@
 //! A cluster that a scenario file describes: machines that execute programs, and clients that are programs too.
 //!
 //! `keys` is the file as it is written, and `layout` what follows from it. `simulation` makes each run, in which `driver`
-//! hands operations to a client, and `history`, `patterns` and `assertions` check what comes of them.
+//! hands operations to a client, and `history`, `collections`, `patterns` and `assertions` check what comes of them.
 
 pub(crate) mod words;
 mod keys;
 mod layout;
 mod with_job;
 mod workload;
-mod commands;
+pub(crate) mod commands;
+mod collections;
+mod json;
 pub(crate) mod history;
 mod last_round;
 pub(crate) mod driver;

@@ -36,6 +36,7 @@ pub(crate) use self::write_back::WRITE_BACK_INTERVAL;
 use crate::config::Config;
 use crate::logs::{LOSES, MOST_QUOTED_BYTES};
 use crate::machine::{draw, wait};
+use crate::moments::FileSteps;
 
 /// The length of a file, with its holes.
 pub(crate) const CAPACITY: u64 = 1 << 40;
@@ -109,8 +110,6 @@ pub(crate) struct Disk {
     pub(crate) rules: Rules,
     random: Draw,
     pub(crate) wall_clock: Time,
-    /// Whether any sync makes all names durable, as `synod_test::fs` promises.
-    pub(crate) syncs_all_names: bool,
     pub(crate) errors: Errors,
 
     /// What processes see.
@@ -149,6 +148,7 @@ pub(crate) struct Disk {
     /// Whether something has happened in this step at which the search can aim a fault.
     pub(crate) has_event: bool,
     pub(crate) is_before_sync: bool,
+    pub(crate) steps: FileSteps,
     writes_in_series: u64,
     /// The mark of the last sync that had something to write.
     last_useful_sync: u64,
@@ -161,7 +161,6 @@ impl Disk {
             config,
             random: draw(Digest::of(&(seed, "disk"))),
             wall_clock: Time::ZERO,
-            syncs_all_names: false,
             errors: Errors::default(),
             image: Image::default(),
             attributes: BTreeMap::new(),
@@ -185,6 +184,7 @@ impl Disk {
             waiting: Vec::new(),
             has_event: false,
             is_before_sync: false,
+            steps: FileSteps::default(),
             writes_in_series: 0,
             last_useful_sync: 0,
         }
@@ -327,7 +327,12 @@ impl Disk {
             Change::Write(inode, start, bytes) => {
                 self.collect_stores(*inode, *start..start + bytes.len() as u64);
             }
-            Change::Resize(inode, _) => self.collect_stores(*inode, ALL_BYTES),
+            Change::Resize(inode, _) => {
+                self.steps.add("resize", Path::new(""));
+                self.collect_stores(*inode, ALL_BYTES);
+            }
+            Change::Create(path, _) => self.steps.add("create", path),
+            Change::Rename(path, _) => self.steps.add("rename", path),
             _ => {}
         }
 
@@ -390,7 +395,10 @@ impl Disk {
     /// The moment before a sync is a disk event, since the code may have answered after its last write.
     pub(crate) fn announce_sync(&mut self, inode: Inode, path: &Path) {
         self.collect_stores(inode, ALL_BYTES);
-        self.is_before_sync |= self.is_dirty(inode, path);
+        if self.is_dirty(inode, path) {
+            self.is_before_sync = true;
+            self.steps.add("sync", path);
+        }
         self.has_event |= self.is_before_sync;
     }
 
@@ -421,7 +429,6 @@ impl Disk {
         }
 
         self.append(match inode {
-            _ if self.syncs_all_names => Change::Sync(inode),
             DIRECTORY => Change::SyncDirectory(path.to_owned()),
             _ => Change::SyncBytes(inode, path.to_owned(), bytes),
         });

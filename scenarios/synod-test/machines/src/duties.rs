@@ -10,7 +10,7 @@ use sim_core::protocol::Context;
 use sim_core::time::Time;
 
 use crate::invariant::note;
-use crate::problem::Note;
+use crate::problem::{Asked, Note};
 use crate::{Hosted, System, Uncompared};
 
 /// The property of `Test::recovers`.
@@ -57,8 +57,8 @@ impl Duties {
     }
 }
 
-impl Checker<u32, Note> for Duties {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
+impl Checker<Asked, Note> for Duties {
+    fn observe(&mut self, entry: &Entry<Asked, Note>) -> Option<Witness> {
         match note(entry)? {
             Note::Owes(duty, host, since, why) if self.kinds.contains(duty) => {
                 self.open.insert((*duty, *host), (*since, why.0.clone()));
@@ -105,15 +105,14 @@ impl Checker<u32, Note> for Duties {
 
 /// The words for a duty that is overdue. A cluster that has never worked has a mistake in its file, and not in its recovery.
 fn witness(why: &str, system: &System) -> Witness {
-    let has_clients = system.cluster.as_ref().is_some_and(|cluster| cluster.has_clients());
-    if !has_clients || system.run().counts.succeeded > 0 {
+    if system.client_count() == 0 || system.run().counts.succeeded > 0 {
         return format!("long after the last fault, {why}");
     }
     let cause = system.note_of_loopback().map(|note| format!(", and {note}")).unwrap_or_default();
     format!("no operation has ever succeeded{cause}; {why}")
 }
 
-pub(crate) fn recovery(is_required: bool) -> Property<u32, Note> {
+pub(crate) fn recovery(is_required: bool) -> Property<Asked, Note> {
     let kinds = &[Duty::Run, Duty::StayUp, Duty::Succeed, Duty::Serve, Duty::Finish];
     Property {
         // An invariant of a test without `recovers` may have that name.

@@ -12,13 +12,15 @@ pub(crate) struct Counts {
     pub(crate) failed: u64,
     pub(crate) hung: u64,
     pub(crate) restarts: u64,
+    pub(crate) broadcasts: u64,
+    pub(crate) early_writes: u64,
     /// The calm phases of single clients that ended with a success.
     pub(crate) recovered: u64,
 }
 
 impl System {
-    /// Adds the run that has just ended to those of the search.
-    pub fn add_run(&self) {
+    /// Adds the run that has just ended to those of the search, and returns what it has shown.
+    pub fn add_run(&self) -> Evidence {
         let run = std::mem::take(&mut *self.run());
         let evidence = self.evidence_of(&run);
 
@@ -31,7 +33,8 @@ impl System {
             let latest = seen.exits.entry(node).or_insert(time);
             *latest = time.max(*latest);
         }
-        seen.evidence.add(evidence);
+        seen.evidence.add(evidence.clone());
+        evidence
     }
 
     /// The first node that owed its service and may not have given it, in words.
@@ -44,17 +47,22 @@ impl System {
         let (mut evidence, counts) = (Evidence::default(), run.counts);
         (evidence.succeeded, evidence.failed) = (counts.succeeded, counts.failed);
         (evidence.hung, evidence.restarts) = (counts.hung, counts.restarts);
+        (evidence.broadcasts, evidence.early_writes) = (counts.broadcasts, counts.early_writes);
+        (evidence.calls, evidence.contents) = (self.work.calls_of_run(), run.contents.value());
         evidence.calm_phases = counts.recovered + u64::from(run.unrecovered.is_some());
         for (error, kind) in Injected::KINDS {
             evidence.injected.insert(kind, run.injected.contains(&error).into());
         }
 
+        if let Some(first) = &run.known_panic {
+            evidence.doubt("a program printed a known panic", first.clone(), "It went on");
+        }
         if let Some(trouble) = &run.unrecovered {
             let calm = self.timescale() * LONGEST_CALM;
             evidence.doubt(
                 &format!("a client had no success within {calm} after the last fault"),
                 trouble.clone(),
-                "Add .recovers() to make that a failure with a story",
+                "Remove .without_recovery() to make that a failure with a story",
             );
         }
         if let Some(node) = self.doubted_node(run) {

@@ -1,9 +1,7 @@
 //! Files with the signatures of `tokio::fs`. Each node has its own, and begins with none.
 //!
 //! A crash keeps what was synced, and any of the sectors that were written later.
-//! Creations, renames and removals reach the disk in their order, and any sync takes the earlier ones along. That
-//! rule holds for all files of a node that uses this module, unless the test has
-//! `Test::strict_directories`.
+//! As on Linux, a new, renamed or removed name is durable only once its directory is synced.
 
 use std::ffi::OsString;
 use std::future::poll_fn;
@@ -64,7 +62,6 @@ impl OpenOptions {
     /// Opens a file, or a directory in order to sync it.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
         let (machine, path) = (Machine::current(), normal(path));
-        machine.lock().disk.syncs_all_names = !machine.system().has_strict_directories;
         let (writes, creates) = (self.write || self.append, self.create || self.create_new);
         if !writes && (creates || self.truncate || !self.read)
             || self.append && self.truncate && !self.create_new

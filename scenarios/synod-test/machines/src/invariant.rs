@@ -10,7 +10,7 @@ use sim_core::history::{Entry, Event};
 use sim_core::obligations::Obligations;
 use sim_core::time::Time;
 
-use crate::problem::Note;
+use crate::problem::{Asked, Note};
 use crate::system::Seen;
 
 /// The property that no task panics, and no node returns an error.
@@ -33,7 +33,7 @@ pub enum Mode {
     ReadBack,
 }
 
-type Check = Box<dyn Checker<u32, Note>>;
+type Check = Box<dyn Checker<Asked, Note>>;
 pub(crate) type Predicate = Box<dyn Fn(&Note) -> bool + Send + Sync>;
 
 /// A property that a test adds.
@@ -86,7 +86,12 @@ impl Invariant {
         Self { name, mode, subject: "", checker, is_reached, is_acknowledgement: None }
     }
 
-    pub(crate) fn property(&self) -> Property<u32, Note> {
+    /// One whose verdicts come as [`Note::Judged`].
+    pub(crate) fn judged(name: &'static str) -> Self {
+        Self::new(name, move || Box::new(Reporter(name)))
+    }
+
+    pub(crate) fn property(&self) -> Property<Asked, Note> {
         let class = match self.mode {
             Mode::Eventually | Mode::ReadBack => Class::Liveness,
             Mode::Always | Mode::Sometimes | Mode::Linearizable => Class::Safety,
@@ -120,7 +125,7 @@ impl Invariant {
     }
 }
 
-pub(crate) const fn note(entry: &Entry<u32, Note>) -> Option<&Note> {
+pub(crate) const fn note(entry: &Entry<Asked, Note>) -> Option<&Note> {
     if let Event::Indicated { indication, .. } = &entry.event { Some(indication) } else { None }
 }
 
@@ -147,10 +152,10 @@ impl<T: Debug, F: Fn(&[T]) -> bool> Records<T, F> {
     }
 }
 
-impl<T: Clone + Debug + Send + 'static, F: Fn(&[T]) -> bool + Send + Sync> Checker<u32, Note>
+impl<T: Clone + Debug + Send + 'static, F: Fn(&[T]) -> bool + Send + Sync> Checker<Asked, Note>
     for Records<T, F>
 {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
+    fn observe(&mut self, entry: &Entry<Asked, Note>) -> Option<Witness> {
         let Note::Record(value) = note(entry)? else { return None };
         let value = value.get::<T>()?;
         if self.mode == Mode::Sometimes && self.is_reached.load(Relaxed) {
@@ -182,14 +187,29 @@ impl<T: Clone + Debug + Send + 'static, F: Fn(&[T]) -> bool + Send + Sync> Check
     }
 }
 
+struct Reporter(&'static str);
+
+impl Checker<Asked, Note> for Reporter {
+    fn observe(&mut self, entry: &Entry<Asked, Note>) -> Option<Witness> {
+        match note(entry)? {
+            Note::Judged(property, violation) if *property == self.0 => violation.clone(),
+            _ => None,
+        }
+    }
+
+    fn is_tested_by(&self, entry: &Entry<Asked, Note>) -> bool {
+        matches!(note(entry), Some(Note::Judged(property, _)) if *property == self.0)
+    }
+}
+
 struct NoPanic;
 
-impl Checker<u32, Note> for NoPanic {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
+impl Checker<Asked, Note> for NoPanic {
+    fn observe(&mut self, entry: &Entry<Asked, Note>) -> Option<Witness> {
         if let Note::Failure(text) = note(entry)? { Some(text.clone()) } else { None }
     }
 }
 
-pub(crate) fn no_panic() -> Property<u32, Note> {
+pub(crate) fn no_panic() -> Property<Asked, Note> {
     Property { name: NO_PANIC, class: Class::Safety, checker: Box::new(NoPanic) }
 }

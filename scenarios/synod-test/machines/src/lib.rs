@@ -23,6 +23,7 @@ mod stream;
 mod supervisor;
 mod duties;
 mod members;
+mod moments;
 mod operations;
 pub mod read_back;
 mod evidence;

@@ -14,7 +14,7 @@ use sim_core::linearizability::{CallOutcome, Operation, SequentialSpec, Verdict,
 use sim_core::time::Time;
 
 use crate::invariant::{Invariant, Mode, note};
-use crate::problem::{Note, Value};
+use crate::problem::{Asked, Note, Value};
 
 const MOST_STATES: usize = 50_000;
 
@@ -176,14 +176,14 @@ impl<K: Clone + Ord, S: Clone + Eq + Hash, O: Debug, R: Debug + PartialEq> Calls
     }
 }
 
-impl<K, S, O, R> Checker<u32, Note> for Calls<K, S, O, R>
+impl<K, S, O, R> Checker<Asked, Note> for Calls<K, S, O, R>
 where
     K: Clone + Ord + Send,
     S: Clone + Eq + Hash + Send + Sync,
     O: Clone + Debug + Send + 'static,
     R: Clone + Debug + PartialEq + Send + 'static,
 {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
+    fn observe(&mut self, entry: &Entry<Asked, Note>) -> Option<Witness> {
         self.events += 1;
         let at = Time::from_nanos(self.events);
         match note(entry)? {

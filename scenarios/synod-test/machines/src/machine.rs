@@ -100,6 +100,8 @@ pub(crate) enum Output {
     Answer(String),
     /// A program has written a line to the file of its assertions.
     Report(String),
+    /// The first line of a panic that a program has printed.
+    Panic(String),
 }
 
 #[derive(Default)]

@@ -13,7 +13,7 @@ use sim_core::time::{Duration, Time};
 use crate::duties::Duty;
 use crate::machine::Packet;
 use crate::members::Contacts;
-use crate::problem::{Note, Op};
+use crate::problem::{Asked, Note, Op};
 use crate::protocol::{Hosted, Timer};
 use crate::system::System;
 
@@ -43,7 +43,7 @@ impl Operations {
     pub(crate) fn add(
         &mut self,
         request: Option<OpId>,
-        seed: u32,
+        asked: Asked,
         ctx: &mut Context<'_, Hosted>,
     ) -> Op {
         if self.queue.is_empty() {
@@ -56,7 +56,7 @@ impl Operations {
         self.made += 1;
 
         let system = System::current();
-        Op::new(self.made - 1, ctx.me().index() - system.nodes.len(), system.client_count(), seed)
+        Op::new(self.made - 1, ctx.me().index() - system.nodes.len(), system.client_count(), asked)
     }
 
     pub(crate) fn end(&mut self, result: Result<(), String>, ctx: &mut Context<'_, Hosted>) {
@@ -178,7 +178,7 @@ impl Operations {
 
         self.calm_made += 1;
         let seed = Digest::of(&(ctx.extras().seed(), ctx.me(), self.calm_made));
-        Some(self.add(None, seed as u32, ctx))
+        Some(self.add(None, Asked::from(seed as u32), ctx))
     }
 }
 

@@ -13,6 +13,7 @@ use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::machine::words::{CALM, ENDED, PRINTS};
 use sim_core::meaning::{self, About, Described, meanings, metrics};
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise};
+use sim_core::progress::Probe;
 use sim_core::rng::{ChaCha, Draw, Random as _};
 use sim_core::time::Time;
 use sim_core::workload::{GivenOperation, Retry, Workload};
@@ -24,18 +25,53 @@ use crate::machine::draw;
 use crate::system::Run;
 use crate::{System, Uncompared, invariant};
 
+/// What the kernel asks of a client. The seed decides all that the other fields leave open.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Asked {
+    seed: u32,
+    pub(crate) access: Access,
+    pub(crate) host: Option<NodeId>,
+}
+
+/// Whether an operation of a ready workload changes the state.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(crate) enum Access {
+    Any,
+    Read,
+    Write,
+}
+
+impl Access {
+    /// Each with its `do` in a scenario.
+    const ALL: [(Self, &str); 3] =
+        [(Self::Any, "request"), (Self::Read, "read"), (Self::Write, "write")];
+}
+
+impl From<u32> for Asked {
+    fn from(seed: u32) -> Self {
+        Self { seed, access: Access::Any, host: None }
+    }
+}
+
+impl Debug for Asked {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.seed.fmt(f)
+    }
+}
+
 /// One operation of a client. What it draws here stays the same when other operations are shrunk away.
 #[derive(Debug)]
 pub struct Op {
     id: u64,
     client: usize,
+    pub(crate) asked: Asked,
     random: Cell<Draw>,
 }
 
 impl Op {
-    pub(crate) fn new(earlier: u64, client: usize, clients: usize, seed: u32) -> Self {
+    pub(crate) fn new(earlier: u64, client: usize, clients: usize, asked: Asked) -> Self {
         let id = earlier * clients as u64 + client as u64 + 1;
-        Self { id, client, random: Cell::new(draw(seed.into())) }
+        Self { id, client, asked, random: Cell::new(draw(asked.seed.into())) }
     }
 
     /// A positive number that no other operation of the run has. It rises at each client.
@@ -162,8 +198,8 @@ impl Debug for Note {
 pub struct Tested;
 
 impl Client<Self> for Tested {
-    fn next(&mut self, rng: &mut ChaCha) -> u32 {
-        rng.below(1 << 20) as u32
+    fn next(&mut self, rng: &mut ChaCha) -> Asked {
+        Asked::from(rng.below(1 << 20) as u32)
     }
 }
 
@@ -175,8 +211,8 @@ pub(crate) const MEASURED: &[Described] = &[
     Described::LOST_SPAN,
 ];
 
-impl Gauge<u32, Note> for Tested {
-    fn observe(&mut self, _: &Entry<u32, Note>) {}
+impl Gauge<Asked, Note> for Tested {
+    fn observe(&mut self, _: &Entry<Asked, Note>) {}
 
     fn conclude(&mut self, _: &End) -> Reading {
         Reading { measures: vec![Measure::None; MEASURED.len()], points: Vec::new() }
@@ -191,7 +227,7 @@ impl Problem for Tested {
     const METRICS: &'static [Metric] = &metrics::<{ MEASURED.len() }>(MEASURED);
     const MEANINGS: &'static [meaning::Meaning] = &meanings::<{ MEASURED.len() }>(MEASURED);
     const ABOUT: About = About { answers: "", metrics: &["unavailable_ms"], is_service: true };
-    type Request = u32;
+    type Request = Asked;
     type Indication = Note;
     type Load = ();
 
@@ -212,14 +248,18 @@ impl Problem for Tested {
         Box::new(Self)
     }
 
-    fn given(operation: &GivenOperation) -> Result<Option<u32>, String> {
-        Ok(Some(operation.value.unwrap_or(0) as u32))
+    fn given(operation: &GivenOperation) -> Result<Option<Asked>, String> {
+        let Some((access, _)) = Access::ALL.into_iter().find(|it| it.1 == operation.action) else {
+            return Err(operation.unknown_action(&Access::ALL.map(|(_, name)| name)));
+        };
+        Ok(Some(Asked { seed: operation.value.unwrap_or(0) as u32, access, host: operation.node }))
     }
 
-    fn as_given(_: OpId, seed: &u32) -> GivenOperation {
+    fn as_given(_: OpId, asked: &Asked) -> GivenOperation {
         GivenOperation {
-            action: "request".to_owned(),
-            value: Some((*seed).into()),
+            action: Access::ALL[asked.access as usize].1.to_owned(),
+            node: asked.host,
+            value: Some(asked.seed.into()),
             ..GivenOperation::default()
         }
     }
@@ -232,10 +272,10 @@ impl Problem for Tested {
         Some(Box::new(Self))
     }
 
-    fn properties(_: Cluster, _: &Promise) -> Vec<Property<u32, Note>> {
+    fn properties(_: Cluster, _: &Promise) -> Vec<Property<Asked, Note>> {
         // The kernel asks once for each run, before its first boot.
         let system = System::current();
-        *system.run() = Run::default();
+        *system.run() = Run { probe: Probe::attached(), ..Run::default() };
         system.work.begin_run();
         system
             .invariants

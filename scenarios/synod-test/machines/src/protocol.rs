@@ -33,8 +33,9 @@ use crate::duties::RECOVERY;
 use crate::invariant::NO_PANIC;
 use crate::job::JOB;
 use crate::machine::{Machine, Output, Packet};
+use crate::moments::Sends;
 use crate::operations::Operations;
-use crate::problem::{Note, Tested};
+use crate::problem::{Asked, Note, Tested};
 use crate::runtime::{Input, Runtime};
 use crate::supervisor::Cause;
 use crate::system::System;
@@ -79,6 +80,8 @@ pub enum Timer {
     Grace,
     /// A job has had its time.
     Deadline,
+    /// A program that has printed a panic has had the time to die of it.
+    Panic,
 }
 
 /// One boot of a machine.
@@ -90,6 +93,7 @@ pub struct Hosted {
     now: Time,
     due: Option<Time>,
     operations: Operations,
+    sends: Sends,
     /// That of a client which is a program.
     driver: Option<Driver>,
     /// The faults that keep the process from starting.
@@ -99,12 +103,15 @@ pub struct Hosted {
     is_wiped: bool,
     /// How its process has ended with success, while it stays down after that.
     exit: Option<String>,
+    /// The first panic that one of its programs has printed without an excuse.
+    panic: Option<String>,
 }
 
 impl Hosted {
     fn step(&mut self, ctx: &mut Context<'_, Self>, input: Input<'_>) {
         let passed = real(ctx.elapsed().since(self.now));
         self.now = ctx.elapsed();
+        self.machine.system().run().show_time(self.now);
         self.machine.lock().set_clocks(self.now, self.machine.system().dated(ctx.wall_clock()));
 
         let sleep = self.run_tasks(ctx.me(), passed, input);
@@ -170,6 +177,7 @@ impl Hosted {
                 Output::Log(line) => ctx.log(line),
                 Output::Ended(result) => self.end_operation(result, ctx),
                 Output::Answer(line) => self.take_answer(&line, ctx),
+                Output::Panic(line) => self.note_panic(&line, ctx),
                 Output::Report(line) => self.take_report(&line, ctx),
                 Output::ReadBack(node, result) => {
                     machine.system().run().read_back.end_reading(node, result, ctx);
@@ -193,18 +201,30 @@ impl Hosted {
         if std::mem::take(&mut disk.is_before_sync) {
             self.announce(BEFORE_SYNC, ctx);
         }
+        let mut is_rare = false;
+        for step in disk.steps.fresh.drain(..) {
+            is_rare |= self.machine.system().run().file_steps.add(step);
+        }
+        if is_rare {
+            self.announce(ProtocolEvent::RareWrite, ctx);
+        }
         for receipt in disk.receipts.drain(..) {
             ctx.persist(receipt);
         }
     }
 
-    /// Tells the kernel of a moment at which a fault can be aimed. The start-up has none.
+    /// Tells the kernel of a moment at which a fault can be aimed. The start-up has only its own kind, so that its length
+    /// does not shift the numbers of the others.
     fn announce(&self, event: ProtocolEvent, ctx: &mut Context<'_, Self>) {
         let mut run = self.machine.system().run();
         run.has_started_up |=
             ctx.config().start_up.is_none_or(|time| ctx.elapsed() >= Time::ZERO + time);
         if run.has_started_up {
+            run.counts.broadcasts += u64::from(event == ProtocolEvent::Broadcast);
             ctx.announce(event);
+        } else if event == DISK.reached() && self.machine.system().is_node(ctx.me()) {
+            run.counts.early_writes += 1;
+            ctx.announce(ProtocolEvent::EarlyWrite);
         }
     }
 
@@ -220,7 +240,17 @@ impl Hosted {
             let host = job::looked_up(&packet).filter(|it| !own.keys.unreachable.contains(it));
             system.run().job.strangers.extend(host);
         }
+        if system.cluster.is_some() {
+            system.run().contents.word(Digest::of(&packet));
+        }
+        let is_between_nodes = system.is_node(ctx.me()) && system.is_node(to) && to != ctx.me();
+        let is_broadcast = is_between_nodes
+            && packet.has_data()
+            && self.sends.add(to, ctx.elapsed(), system.timescale());
         ctx.send(to, packet);
+        if is_broadcast {
+            self.announce(ProtocolEvent::Broadcast, ctx);
+        }
     }
 
     fn indicate(&self, note: Note, ctx: &mut Context<'_, Self>) {
@@ -240,6 +270,7 @@ impl Hosted {
         if let Note::Record(value) = &note
             && let Some(line) = value.get::<Line>().filter(|_| system.cluster.is_some())
         {
+            system.run().contents.word(Digest::of(&line.text));
             system.run().printed.push((ctx.elapsed(), line.clone()));
         }
 
@@ -369,11 +400,13 @@ impl Protocol for Hosted {
             now: ctx.elapsed(),
             due: None,
             operations: Operations::default(),
+            sends: Sends::default(),
             driver,
             kills: 0,
             is_stopping: false,
             is_wiped: false,
             exit: None,
+            panic: None,
         }
     }
 
@@ -391,11 +424,11 @@ impl Protocol for Hosted {
         }
     }
 
-    fn on_request(&mut self, request: OpId, seed: u32, ctx: &mut Context<'_, Self>) {
+    fn on_request(&mut self, request: OpId, asked: Asked, ctx: &mut Context<'_, Self>) {
         if !makes_operations(ctx.me()) || self.machine.system().run().has_failed {
             return ctx.answer(request, Note::Ended);
         }
-        let op = self.operations.add(Some(request), seed, ctx);
+        let op = self.operations.add(Some(request), asked, ctx);
         self.operate(op, false, ctx);
     }
 
@@ -429,6 +462,7 @@ impl Protocol for Hosted {
             }
             Timer::Restart => self.restart(ctx),
             Timer::Deadline => Self::check_deadline(ctx),
+            Timer::Panic => self.fail_by_panic(ctx),
             Timer::Grace => self.end_grace(ctx),
             Timer::Steady => self.become_steady(ctx),
             Timer::ReadBack => self.read_back(ctx),

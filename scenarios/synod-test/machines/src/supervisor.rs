@@ -38,6 +38,8 @@ impl Injected {
 #[derive(Default)]
 pub(crate) struct Fate {
     pub(crate) injected: BTreeSet<Injected>,
+    /// The status with which a program has exited.
+    pub(crate) status: Option<u8>,
     pub(crate) end: Option<(Cause, String)>,
 }
 

@@ -9,8 +9,10 @@ use std::pin::Pin;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use sim_core::digest::Digest;
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::machine::Evidence;
+use sim_core::progress::Probe;
 use sim_core::time::{Duration, Time};
 
 use crate::cluster::assertions::Assertions;
@@ -23,6 +25,7 @@ use crate::invariant::{Invariant, Predicate};
 use crate::job::Job;
 use crate::job::ledger::Ledger;
 use crate::members::Members;
+use crate::moments::StepCounts;
 use crate::problem::Op;
 use crate::read_back::{ReadBack, Reader};
 use crate::real_files::RealFiles;
@@ -75,12 +78,12 @@ pub struct System {
     pub date: Option<std::time::Duration>,
     /// Whether the test has turned the interception of libc off.
     pub is_portable: bool,
-    /// Whether a name needs a sync of its directory under `synod_test::fs` too.
-    pub has_strict_directories: bool,
     /// Whether each client has to succeed in the calm phase, and each node has to run and serve.
     pub must_recover: bool,
     /// The calls that fail with an error where they cannot be simulated, and do not fail the test.
     pub declined: BTreeSet<String>,
+    /// The texts of known failures. A printed panic with one of them does not end its run.
+    pub known: Vec<String>,
     /// Whether the test allows pauses, and so those of single threads.
     pub has_stalls: bool,
     /// The workers of the runtime of each node, unless that has only one thread.
@@ -110,6 +113,10 @@ pub struct System {
 #[derive(Default)]
 pub(crate) struct Run {
     pub(crate) seed: u64,
+    pub(crate) probe: Option<Probe>,
+    /// The latest time that a machine has reached before the run ended or was cancelled.
+    pub(crate) now: Time,
+    pub(crate) file_steps: StepCounts,
     pub(crate) has_faults: bool,
     pub(crate) has_started_up: bool,
     /// Whether the end of some process has failed it.
@@ -122,6 +129,7 @@ pub(crate) struct Run {
     pub(crate) open_ends: BTreeMap<NodeId, Vec<(Time, Link, String)>>,
     pub(crate) counts: Counts,
     pub(crate) injected: BTreeSet<Injected>,
+    pub(crate) known_panic: Option<String>,
     /// Why the first client has given up its calm phase.
     pub(crate) unrecovered: Option<String>,
 
@@ -144,6 +152,10 @@ pub(crate) struct Run {
 
     /// These are kept only for a file.
     pub(crate) has_killed_a_process: bool,
+    /// The machines whose command runs once, and has succeeded.
+    pub(crate) done_once: NodeSet,
+    /// Of all that was sent and printed.
+    pub(crate) contents: Digest,
     /// What all deployments so far have set on each machine.
     pub(crate) deployed: BTreeMap<NodeId, Variables>,
     pub(crate) history: History,
@@ -152,6 +164,19 @@ pub(crate) struct Run {
     pub(crate) printed: Vec<(Time, Line)>,
     /// The bytes and the lines that its programs have written to their output.
     pub(crate) output: [usize; 2],
+}
+
+impl Run {
+    pub(crate) fn is_cancelled(&self) -> bool {
+        self.probe.as_ref().is_some_and(Probe::is_cancelled)
+    }
+
+    pub(crate) fn show_time(&mut self, now: Time) {
+        if !self.is_cancelled() {
+            self.now = self.now.max(now);
+            self.probe.iter().for_each(|probe| probe.show_time(self.now));
+        }
+    }
 }
 
 /// What has happened in any run of a search.
@@ -201,8 +226,6 @@ pub struct Seen {
     pub fatal: Option<String>,
     /// What programs have asked for in vain.
     pub(crate) missing_features: BTreeSet<&'static str>,
-    /// A program may go on after a panic of one task.
-    pub first_printed_panic: Option<String>,
 }
 
 /// What the nodes did in one run.
@@ -292,6 +315,11 @@ impl System {
             Some(_) => format!("{key} = \"{word}\""),
             None => format!(".set(\"{key}={word}\")"),
         }
+    }
+
+    /// Whether the command of this host runs until it has succeeded, and never again.
+    pub(crate) fn runs_once(&self, host: NodeId) -> bool {
+        self.cluster.as_ref().is_some_and(|cluster| cluster.runs_once(host))
     }
 
     /// Whether a host is a node, and no client.

@@ -13,6 +13,10 @@ pub const OF_SHRINKING: u64 = 500_000;
 /// However slow its runs are, shrinking gets so many.
 const FEWEST_RUNS: u64 = 100;
 
+/// These take about as long as so many ordinary calls.
+const CALLS_OF_A_START: u64 = 150;
+const CALLS_OF_A_FILE: u64 = 40;
+
 #[derive(Default)]
 pub(crate) struct Work {
     of_earlier_runs: AtomicU64,
@@ -24,9 +28,23 @@ impl Work {
         self.of_run.fetch_add(1, Relaxed);
     }
 
+    /// Counts a new process or program.
+    pub(crate) fn count_start(&self) {
+        self.of_run.fetch_add(CALLS_OF_A_START, Relaxed);
+    }
+
+    /// Counts a real file that is opened, which is mostly code that is then loaded.
+    pub(crate) fn count_file(&self) {
+        self.of_run.fetch_add(CALLS_OF_A_FILE, Relaxed);
+    }
+
     pub(crate) fn begin_run(&self) {
         self.of_earlier_runs.store(self.done(), Relaxed);
         self.of_run.store(0, Relaxed);
+    }
+
+    pub(crate) fn calls_of_run(&self) -> u64 {
+        self.of_run.load(Relaxed)
     }
 
     fn done(&self) -> u64 {

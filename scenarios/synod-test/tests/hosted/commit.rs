@@ -29,6 +29,7 @@ enum Version {
 
 async fn coordinator(version: Version) -> TaskResult {
     let mut log = fs::File::options().create(true).append(true).open("log").await?;
+    fs::File::open(".").await?.sync_all().await?;
     let mut votes = BTreeMap::new();
     loop {
         let (from, (tx, step)) = recv::<(u64, Step)>().await;

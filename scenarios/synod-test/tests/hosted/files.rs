@@ -18,6 +18,7 @@ fn unsynced_writes_are_lost_kept_or_torn_and_stay_so() {
         let mut log = fs::File::create("log").await?;
         log.write_all(b"safe").await?;
         log.sync_data().await?;
+        fs::File::open(".").await?.sync_all().await?;
         log.write_all(b" maybe").await?;
         // The sync of another file does not help.
         Ok(fs::File::create("other").await?.sync_all().await?)

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use sampling::{is_whole_range, sample, size};
+use sampling::{is_whole_range, sample};
 use synod_test::prelude::*;
 use tokio::time::{Instant, sleep};
 
@@ -172,7 +172,7 @@ fn a_failure_is_saved_before_it_is_shrunk() {
 }
 
 #[test]
-fn nothing_happens_during_the_start_up() {
+fn only_the_last_runs_have_faults_during_the_start_up() {
     // Its first boot must not be interrupted, and a later one sees how far that has come.
     let node = async |_| {
         let is_first = !fs::try_exists("begun").await?;
@@ -185,7 +185,8 @@ fn nothing_happens_during_the_start_up() {
         Ok(())
     };
     let test = || {
-        failing().nodes(1, node).always("whole", |seen: &[(bool, bool)]| seen.iter().all(|it| it.1))
+        let test = failing().nodes(1, node).faults("crash kill").set("file_system=common");
+        test.always("whole", |seen: &[(bool, bool)]| seen.iter().all(|it| it.1))
     };
     fails(test(), &["`whole` is violated"]);
 
@@ -196,8 +197,9 @@ fn nothing_happens_during_the_start_up() {
             Ok(())
         })
         .sometimes("a restart", |seen: &[(bool, bool)]| seen.len() > 1)
-        .runs(size(6, 40))
+        .runs(9)
         .run();
+    fails(late().runs(60).shrink_for(Duration::ZERO), &["Found in run 5", "`whole` is violated"]);
     if !is_whole_range() {
         return;
     }

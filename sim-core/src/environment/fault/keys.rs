@@ -55,6 +55,7 @@ keys! {
         "time of the first occurrence, or a range from which it is drawn", "or `on`";
     on: ProtocolEventKind, "protocol event that triggers the fault", "or `at`";
     nth: u32, "occurrence of the event, counted over all nodes", "1";
+    since: Duration, "time from which the occurrences of the event are counted", "0ms";
     after: Duration, "delay after the event", "0ms";
     every: DurationRange,
         "interval until the next occurrence, or a range from which it is drawn each time",
@@ -70,7 +71,8 @@ keys! {
     restart_after: DurationRange, "time until crashed nodes restart", "never, or at GST";
     target: Targets,
         "target nodes: a node (n0), leader, followers, random, 2 random, third, minority, half, \
-         majority, all, a region (zone eu), or region of leader; one or a list",
+         majority, all, a region (zone eu), region of leader, or with `on` the node that had the \
+         event (source) or one that follows it by number (source+1); one or a list",
         "needed";
     each: Ratio, "probability that a target is affected, drawn for each target", "100%";
     groups: Vec<Targets>,
@@ -111,8 +113,19 @@ keys! {
 }
 
 /// The keys that say when, which every kind has.
-const WHEN: [&str; 10] =
-    ["at", "on", "nth", "after", "every", "rate", "until", "permanent", "tolerated", "chance"];
+const WHEN: [&str; 11] = [
+    "at",
+    "on",
+    "nth",
+    "since",
+    "after",
+    "every",
+    "rate",
+    "until",
+    "permanent",
+    "tolerated",
+    "chance",
+];
 
 crate::notation!(FaultSpec, |generator| Keys::json_schema(generator));
 

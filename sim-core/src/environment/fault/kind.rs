@@ -169,12 +169,12 @@ kinds! {
 
 impl FaultKind {
     /// Returns the description of the kind.
-    pub fn info(self) -> &'static KindInfo {
+    pub const fn info(self) -> &'static KindInfo {
         &Self::ALL[self as usize]
     }
 
     /// The name as scenario files write it.
-    pub fn name(self) -> &'static str {
+    pub const fn name(self) -> &'static str {
         self.info().name
     }
 

@@ -229,7 +229,10 @@ fn reactive() -> Vec<FaultSpec> {
     let entry = |landmark, nth, fault: Fault, lasts| FaultSpec {
         chance: Ratio::new(1, 2),
         lasts: Some(lasts),
-        ..FaultSpec::when(When::On { landmark, nth, after: Duration::ZERO }, fault)
+        ..FaultSpec::when(
+            When::On { landmark, nth, after: Duration::ZERO, since: Duration::ZERO },
+            fault,
+        )
     };
     let tied = kinds.into_iter().flat_map(|(landmark, fault)| {
         [1, 2, 4, 8, 16].map(|nth| entry(landmark, nth, fault(), range(20, 900)))

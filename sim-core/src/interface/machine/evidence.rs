@@ -17,6 +17,14 @@ pub struct Evidence {
     pub restarts: u64,
     /// The calm phases of single clients that came to an end.
     pub calm_phases: u64,
+    /// The system calls of programs. Unlike real time, their number is the same on a busy machine.
+    pub calls: u64,
+    /// How often a node sent data to several others at once.
+    pub broadcasts: u64,
+    /// The writes and syncs during the start-up.
+    pub early_writes: u64,
+    /// The digest of all that the machines of one run have sent and reported.
+    pub contents: u64,
     /// For each kind of fault that has an effect only if a call returns its error, the runs in which one did.
     pub injected: BTreeMap<&'static str, u64>,
     /// What weakens a pass.
@@ -78,6 +86,9 @@ impl Evidence {
         self.hung += later.hung;
         self.restarts += later.restarts;
         self.calm_phases += later.calm_phases;
+        self.calls += later.calls;
+        self.broadcasts += later.broadcasts;
+        self.early_writes += later.early_writes;
         for (kind, runs) in later.injected {
             *self.injected.entry(kind).or_default() += runs;
         }

@@ -39,6 +39,7 @@ impl World<'_> {
             up: &self.up,
             corrupt: &self.corrupt,
             leader: self.ledger.leader(),
+            source: self.nemesis.source,
             network: &self.setup.network,
         }
     }
@@ -113,6 +114,7 @@ impl World<'_> {
             self.nemesis.retire(strike);
             return;
         }
+        self.nemesis.begin(strike);
         if let Some(next) = self.nemesis.next(strike, self.now) {
             self.plan(next);
         }

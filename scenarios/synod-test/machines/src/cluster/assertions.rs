@@ -12,7 +12,7 @@ use sim_core::machine::Evidence;
 
 use crate::Program;
 use crate::invariant::{Invariant, note};
-use crate::problem::Note;
+use crate::problem::{Asked, Note};
 
 pub(super) const ASSERTIONS: &str = "assertions";
 
@@ -101,7 +101,7 @@ impl Assertions {
                 plain(line)
             )
         };
-        let mut fields: BTreeMap<String, Json> = serde_json::from_str(line).map_err(wrong)?;
+        let mut fields: BTreeMap<String, Json> = super::json::read(line).map_err(wrong)?;
         self.has_sdk = true;
 
         let Some(report) = fields.remove("antithesis_assert") else {
@@ -167,12 +167,12 @@ impl Assertions {
 
 struct NoViolation;
 
-impl Checker<u32, Note> for NoViolation {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
+impl Checker<Asked, Note> for NoViolation {
+    fn observe(&mut self, entry: &Entry<Asked, Note>) -> Option<Witness> {
         if let Note::Assertion(witness) = note(entry)? { Some(witness.clone()) } else { None }
     }
 
-    fn is_tested_by(&self, _: &Entry<u32, Note>) -> bool {
+    fn is_tested_by(&self, _: &Entry<Asked, Note>) -> bool {
         crate::System::current().run().assertions.all.values().any(|known| known.is_hit)
     }
 }

@@ -6,15 +6,55 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 
 use serde_json::Value as Json;
+use sim_core::protocol::Context;
 
 use super::Cluster;
 use super::keys::{Client, Workload};
 use super::words::{Values, is_used};
 use super::workload::{Answer, Request};
-use crate::Program;
+use crate::invariant::Invariant;
+use crate::problem::Note;
+use crate::{Hosted, Program, System};
 
 /// So much of an output is quoted.
 const QUOTED: usize = 300;
+
+/// The property that no command of the workload `own` fails.
+pub(super) const TEST_COMMAND: &str = "test_command";
+
+/// The status by which such a command says that it cannot tell: `EX_TEMPFAIL` of `sysexits.h`.
+pub(crate) const CANNOT_TELL: u8 = 75;
+
+/// How a command has ended.
+#[derive(Clone, Copy)]
+pub(crate) enum CommandEnd<'a> {
+    Success,
+    /// It has said that it cannot tell, or has taken too long.
+    Unknown(&'a str),
+    Failure(&'a str),
+}
+
+/// Tells the checker what a test command has found.
+pub(super) fn judge(request: &Request, end: CommandEnd<'_>, ctx: &mut Context<'_, Hosted>) {
+    let witness = match end {
+        CommandEnd::Success => None,
+        CommandEnd::Unknown(_) => return,
+        CommandEnd::Failure(how) => {
+            let (first, quote) = how.split_once('\n').unwrap_or((how, ""));
+            let client = System::current().label(ctx.me());
+            let mut text = format!(
+                "the command of {client} for `{request}` {first}. One that cannot tell, as after a connection error, must exit with {CANNOT_TELL}."
+            );
+            text.extend(quote.lines().map(|line| format!("\n{line}")));
+            Some(text)
+        }
+    };
+    ctx.indicate(Note::Judged(TEST_COMMAND, witness));
+}
+
+pub(super) fn invariant(client: &Client) -> Option<Invariant> {
+    (!client.commands.is_empty()).then(|| Invariant::judged(TEST_COMMAND))
+}
 
 /// The operations of a client, each with its placeholders beside `host`.
 fn operations(client: &Client) -> Vec<(&'static str, &'static [&'static str])> {
@@ -27,6 +67,7 @@ fn operations(client: &Client) -> Vec<(&'static str, &'static [&'static str])> {
         Workload::Own => vec![("run", &["seed"])],
         Workload::Append => Vec::new(),
     };
+    all.extend((client.cas == Some(true)).then_some(("cas", &["key", "expected", "value"][..])));
     all.extend(client.setup.then_some(("setup", &[][..])));
     all
 }
@@ -78,7 +119,8 @@ impl Cluster {
             let texts =
                 Vec::from_iter(command.texts().into_iter().chain(client.env.values().cloned()));
             for field in fields {
-                let is_needed = *field == "value" || client.workload == Workload::Keys;
+                let is_needed =
+                    ["value", "expected"].contains(field) || client.workload == Workload::Keys;
                 if is_needed && !is_used(field, &texts) {
                     self.refuse(
                         &format!("client.commands.{name}"),
@@ -148,6 +190,10 @@ impl Request {
             (Self::Read(_) | Self::Dequeue, Some(one @ ([] | [_]))) => {
                 return Ok(Answer::Ok(one.first().copied().into()));
             }
+            (Self::Swap(..), Some([count @ (0 | 1)])) => {
+                return Ok(Answer::Ok((*count == 1).into()));
+            }
+            (Self::Swap(..), _) => "1 if it has set the key, and 0 if that had another value",
             (Self::ReadAll, Some(all)) => return Ok(Answer::Ok(all.into())),
             (Self::Read(_) | Self::Dequeue, _) => "one whole number, or nothing if there is none",
             (Self::ReadAll, _) => "whole numbers, with blanks, commas or line breaks between them",

@@ -10,6 +10,7 @@ use sim_core::id::NodeId;
 use sim_core::protocol::Context;
 use sim_core::time::{Duration, Time};
 
+use super::commands::CommandEnd;
 use super::history::{Meaning, Operation};
 use super::keys::Routing;
 use super::last_round::LastRound;
@@ -17,7 +18,7 @@ use super::workload::{Answer, Request};
 use super::{Cluster, commands};
 use crate::duties::Duty;
 use crate::operations::{Operations, calm_interval};
-use crate::problem::Note;
+use crate::problem::{Asked, Note};
 use crate::protocol::{ACKNOWLEDGED, Timer};
 use crate::{Hosted, Op, Program, System};
 
@@ -119,7 +120,8 @@ impl Driver {
         }
         let request = self.cluster.client().draw(op, is_calm);
         let is_drawn = self.cluster.keys.routing == Routing::Random;
-        let host = is_drawn.then(|| op.pick(self.cluster.asked.iter().copied()));
+        let named = op.asked.host.filter(|host| self.cluster.asked.contains(host));
+        let host = named.or_else(|| is_drawn.then(|| op.pick(self.cluster.asked.iter().copied())));
         self.waiting.push_back(Waiting { purpose: Purpose::Load, id: op.id(), request, host });
         Ok(())
     }
@@ -134,7 +136,13 @@ impl Driver {
         if self.open.is_some() {
             return None;
         }
-        let Waiting { purpose, id, request, host } = self.waiting.pop_front()?;
+        let Waiting { purpose, id, mut request, host } = self.waiting.pop_front()?;
+        if let Request::Swap(key, _, value) = request {
+            request = match System::current().run().history.latest(key) {
+                Some(expected) => Request::Swap(key, expected, value),
+                None => Request::Write(key, value),
+            };
+        }
         let asked = &self.cluster.asked;
         let node = host.unwrap_or(asked[self.turn % asked.len()]);
         let host = self.cluster.hosts[node.index()].name.clone();
@@ -149,6 +157,9 @@ impl Driver {
         self.open = Some((purpose, node, system.run().history.begin(operation)));
         if self.has_commands() {
             ctx.set_timer(Timer::Answer, system.timescale());
+            if let Json::Array(pair) = line["value"].clone() {
+                [line["expected"], line["value"]] = [pair[0].clone(), pair[1].clone()];
+            }
             return Some(Order::Command(self.cluster.command(self.client, &line)));
         }
         ctx.set_timer(Timer::Answer, system.timescale() * LONGEST_WAIT);
@@ -194,17 +205,20 @@ impl Driver {
         Ok(self.conclude(request.answer(line)?, ctx))
     }
 
-    /// The same for the end of a command. `failure` says how it has ended, unless that was with success.
+    /// The same for the end of a command.
     pub(crate) fn take_exit(
         &mut self,
-        failure: Option<&str>,
+        end: CommandEnd<'_>,
         ctx: &mut Context<'_, Hosted>,
     ) -> Result<Option<Result<(), String>>, String> {
         let request = self.open_request().expect("a command runs only for an operation");
         let output = std::mem::take(&mut self.output);
-        let answer = match failure {
-            Some(end) => commands::failure(end),
-            None => request.answer_of_command(&output)?,
+        if let Request::Run(_) = request {
+            commands::judge(&request, end, ctx);
+        }
+        let answer = match end {
+            CommandEnd::Success => request.answer_of_command(&output)?,
+            CommandEnd::Unknown(how) | CommandEnd::Failure(how) => commands::failure(how),
         };
         Ok(self.conclude(answer, ctx))
     }
@@ -233,8 +247,17 @@ impl Driver {
                 Err(format!("`{request}` at {}: {error}", system.label(node)))
             }
         };
+        // The server has done its work, but the key has not changed.
+        let is_declined = answer == Answer::Ok(json!(false));
+        if let (Request::Swap(..), Answer::Ok(_)) = (&request, &answer) {
+            answer = match is_declined {
+                true => Answer::Fail("the key has another value".to_owned()),
+                false => Answer::Ok(Json::Null),
+            };
+        }
         let mut meaning = match (&result, &request) {
             (Err(_), _) | (_, Request::Setup | Request::Run(_)) => Meaning::Nothing,
+            _ if is_declined => Meaning::Nothing,
             _ if request.written().is_empty() => Meaning::Found,
             _ => Meaning::Acknowledged,
         };
@@ -288,7 +311,7 @@ impl Driver {
         };
 
         let seed = Digest::of(&(ctx.extras().seed(), round.tasks.len()));
-        let op = operations.add(None, seed as u32, ctx);
+        let op = operations.add(None, Asked::from(seed as u32), ctx);
         let request = task.request.unwrap_or_else(|| self.cluster.client().write(&op));
         let at = task
             .host
@@ -345,7 +368,8 @@ impl Driver {
             return;
         }
         if *meaning == Meaning::Found && self.cluster.client().workload.is_read_back() {
-            let (missed, host) = (history.missed_by(place, value), host.clone());
+            let (missed, host) =
+                (history.missed_by(place, value, self.cluster.client()), host.clone());
             if !missed.is_empty()
                 && now < *round.lags_since.get_or_insert(now) + system.timescale() * LONGEST_LAG
             {

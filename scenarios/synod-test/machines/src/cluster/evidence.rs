@@ -8,6 +8,8 @@ use sim_core::outcome::{Judgement, Outcome};
 
 use super::Cluster;
 use super::assertions::ASSERTIONS;
+use super::collections::{DELIVERY, READS};
+use super::commands::TEST_COMMAND;
 use super::history::{ISOLATION, LINEARIZABILITY};
 use super::patterns::NEVER;
 use crate::duties::RECOVERY;
@@ -28,7 +30,10 @@ impl Cluster {
         for known in outcome.properties.iter().filter(|it| it.promised && it.property != ASSERTIONS)
         {
             let needs = match known.property {
-                LINEARIZABILITY | ISOLATION => "no operation found a write that had succeeded",
+                LINEARIZABILITY | ISOLATION | READS | DELIVERY => {
+                    "no operation found a write that had succeeded"
+                }
+                TEST_COMMAND => "the command never exited with 0",
                 NEVER => "no program printed a line",
                 BUDGET => "the job made no call that counts",
                 EFFECTS => "no request to a tool had an effect",
@@ -54,15 +59,9 @@ impl Cluster {
         for first in seen.declined.values().take(1) {
             evidence.doubt("a declined call failed", first.clone(), "What it does was not tested");
         }
-        // That of a job has ended it, and its result says so.
-        if let Some(line) =
-            seen.first_printed_panic.as_ref().filter(|_| self.job.is_none() || self.hosts.len() > 1)
-        {
-            evidence.doubt(
-                "a program printed a panic",
-                line.clone(),
-                "A pattern in `never` makes that a failure",
-            );
+        if let Some(first) = run.history.first_stale_read() {
+            let advice = "That is right for replicas that lag. To make it a failure, set client.stale_reads = false";
+            evidence.doubt("a read lacked an acknowledged value", first, advice);
         }
         evidence
     }

@@ -1,4 +1,5 @@
-//! The operations of a run, and the checks of the ready workloads. They are judged by the code of `synod check`.
+//! The operations of a run, and the checks of the ready workloads. Registers and transactions are judged by the code of
+//! `synod check`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
@@ -11,11 +12,12 @@ use sim_core::machine::{Judge, Judged};
 use sim_core::time::Time;
 use sim_core::transactions::Isolation;
 
+use super::collections::{self, DELIVERY, Promise, READS};
 use super::keys::{Client, Workload};
 use super::workload::{Answer, Request};
 use crate::System;
 use crate::invariant::{Invariant, note};
-use crate::problem::Note;
+use crate::problem::{Asked, Note};
 
 pub(super) const LINEARIZABILITY: &str = "linearizability";
 pub(super) const ISOLATION: &str = "isolation";
@@ -74,7 +76,12 @@ impl Operation {
         }
     }
 
-    fn quote(&self) -> String {
+    /// Whether it may have taken a value that no client has got.
+    pub(super) fn is_unanswered_dequeue(&self) -> bool {
+        self.request == Request::Dequeue && matches!(self.end, None | Some((_, Answer::Info(_))))
+    }
+
+    pub(super) fn quote(&self) -> String {
         let outcome = String::from_iter(self.outcome().chars().take(QUOTED_WIDTH));
         let end =
             self.end.as_ref().map(|(at, _)| format!(" to {:.4}", seconds(*at))).unwrap_or_default();
@@ -125,56 +132,43 @@ impl History {
     }
 
     /// The values that were acknowledged before an operation of the last round began, and that it has not found.
-    pub(super) fn missed_by(&self, place: usize, value: &Json) -> BTreeMap<u64, Time> {
+    pub(super) fn missed_by(
+        &self,
+        place: usize,
+        value: &Json,
+        client: &Client,
+    ) -> BTreeMap<u64, Time> {
         let Operation { request, began, .. } = &self.operations[place];
         let mut found = BTreeSet::from_iter(request.found(value));
-        for earlier in self.dequeues() {
+        for earlier in self.operations.iter().filter(|it| it.request == Request::Dequeue) {
             found.extend(earlier.result().and_then(Json::as_u64));
         }
 
         let mut missed = self.acknowledged.clone();
         missed.retain(|value, at| *at < *began && !found.contains(value));
-        self.excuse_taken(&mut missed);
+        collections::excuse_taken(&self.operations, Promise::of(client), &mut missed);
         missed
     }
 
-    fn dequeues(&self) -> impl Iterator<Item = &Operation> {
-        self.operations.iter().filter(|it| it.request == Request::Dequeue)
-    }
-
-    /// Removes the values that dequeues without an answer may have taken. Each takes one, and only while that is the oldest.
-    fn excuse_taken(&self, missed: &mut BTreeMap<u64, Time>) {
-        let mut enqueued = BTreeMap::new();
-        for operation in &self.operations {
-            if let Request::Enqueue(value) = operation.request {
-                enqueued.insert(value, operation.began);
-            }
-        }
-
-        // Each answer shows that all values were gone at its end which had been acknowledged before some earlier time.
-        let (mut unanswered, mut answers) = (Vec::new(), Vec::new());
-        for dequeue in self.dequeues() {
-            match &dequeue.end {
-                Some((_, Answer::Info(_))) => unanswered.push(dequeue.began),
-                Some((end, Answer::Ok(value))) => {
-                    let of_value = value.as_u64().and_then(|it| enqueued.get(&it));
-                    answers.push((*of_value.unwrap_or(&dequeue.began), *end));
+    /// The value that a key has had at the latest answer about it.
+    pub(super) fn latest(&self, key: u32) -> Option<u64> {
+        for operation in self.events.iter().rev().map(|place| &self.operations[*place]) {
+            match (&operation.request, operation.result()) {
+                (Request::Read(own), Some(found)) if *own == key => return found.as_u64(),
+                (Request::Write(own, value) | Request::Swap(own, _, value), Some(_))
+                    if *own == key =>
+                {
+                    return Some(*value);
                 }
                 _ => {}
             }
         }
+        None
+    }
 
-        // An older value has to be gone no later than a newer one, so it gets the earlier dequeue.
-        let mut oldest_first = Vec::from_iter(missed.iter().map(|(value, at)| (*at, *value)));
-        oldest_first.sort_unstable();
-        let mut unanswered = unanswered.into_iter().peekable();
-        for (acknowledged, value) in oldest_first {
-            let overtakes = answers.iter().filter(|(since, _)| acknowledged < *since);
-            let gone = overtakes.map(|(_, end)| *end).min();
-            if unanswered.next_if(|began| gone.is_none_or(|gone| *began < gone)).is_some() {
-                missed.remove(&value);
-            }
-        }
+    pub(super) fn first_stale_read(&self) -> Option<String> {
+        let (value, [_, read]) = collections::stale_read(&self.operations)?;
+        Some(format!("{} lacked {value} at {:.4} s", read.host, seconds(read.began)))
     }
 
     pub(super) fn read_back(&mut self, missed: BTreeMap<u64, Time>, host: &str) {
@@ -185,13 +179,13 @@ impl History {
         lost.extend(missed);
     }
 
-    /// Jepsen's JSON for some of the operations, and the place of the operation on each line.
-    pub(super) fn text(&self, is_wanted: impl Fn(usize) -> bool) -> (String, Vec<usize>) {
+    /// Jepsen's JSON, and the place of the operation on each line.
+    pub(super) fn text(&self) -> (String, Vec<usize>) {
         let (mut text, mut places, mut begun) = (String::new(), Vec::new(), BTreeSet::new());
         let mut processes = BTreeMap::new();
         let clients = self.operations.iter().map(|it| it.client + 1).max().unwrap_or(0);
 
-        for &place in self.events.iter().filter(|place| is_wanted(**place)) {
+        for &place in &self.events {
             let operation = &self.operations[place];
             if matches!(operation.request, Request::Setup) {
                 continue;
@@ -225,21 +219,9 @@ impl History {
         (text, places)
     }
 
-    fn judge(&self, model: &str, is_wanted: impl Fn(usize) -> bool) -> Result<bool, Witness> {
-        let mut found = BTreeSet::new();
-        for (_, operation) in self.operations.iter().enumerate().filter(|it| is_wanted(it.0)) {
-            found.extend(operation.result().iter().flat_map(|it| operation.request.found(it)));
-        }
-        // A value that was neither acknowledged nor found explains no answer, and each would double the orders to try.
-        let matters = |operation: &Operation| match operation.request {
-            Request::Add(value) | Request::Enqueue(value) => {
-                operation.result().is_some() || found.contains(&value)
-            }
-            _ => true,
-        };
-
-        let (text, places) =
-            self.text(|place| is_wanted(place) && matters(&self.operations[place]));
+    /// Returns whether the check came to an end.
+    fn judge(&self, model: &str) -> Result<bool, Witness> {
+        let (text, places) = self.text();
         match JUDGE.get().expect("the entry comes with it")(&text, model) {
             Judged::Holds => Ok(true),
             Judged::Violated(mut witness, lines) => {
@@ -256,72 +238,45 @@ impl History {
             _ => Ok(false),
         }
     }
-
-    /// The read of a set at each host is judged alone, since replicas may differ in a value that nobody acknowledged.
-    fn judge_all(&self, model: &str) -> Result<bool, Witness> {
-        if self.operations.iter().any(|it| it.request == Request::Dequeue) {
-            return self.judge_queue(model);
-        }
-        let is_read = |place: usize| self.operations[place].request == Request::ReadAll;
-        if !(0..self.operations.len()).any(is_read) {
-            return self.judge(model, |_| true);
-        }
-
-        let mut is_decided = true;
-        for (read, operation) in self.operations.iter().enumerate() {
-            if is_read(read) && operation.result().is_some() {
-                is_decided &= self.judge(model, |place| place == read || !is_read(place))?;
-            }
-        }
-        Ok(is_decided)
-    }
-
-    /// A queue is emptied only in the end, so each pair of concurrent enqueues would double the orders to try. But one client
-    /// empties it. So a value is out of order only if it is so beside the one, of those before it, that was enqueued last.
-    fn judge_queue(&self, model: &str) -> Result<bool, Witness> {
-        let (mut enqueued, mut values) = (BTreeMap::new(), Vec::new());
-        for operation in &self.operations {
-            match operation.request {
-                Request::Enqueue(value) => _ = enqueued.insert(value, operation.began),
-                Request::Dequeue => values.extend(operation.result().and_then(Json::as_u64)),
-                _ => {}
-            }
-        }
-
-        let (mut is_decided, mut latest) = (true, None);
-        for value in values {
-            let is_of_pair = |other: u64| other == value || Some(other) == latest;
-            is_decided &= self.judge(model, |place| match &self.operations[place] {
-                Operation { request: Request::Enqueue(other), .. } => is_of_pair(*other),
-                // That it was found empty concerns every value.
-                other => other.result().is_some_and(|found| found.as_u64().is_none_or(is_of_pair)),
-            })?;
-            latest = latest.into_iter().chain([value]).max_by_key(|it| enqueued.get(it));
-        }
-        Ok(is_decided)
-    }
 }
 
-const fn meaning(entry: &Entry<u32, Note>) -> Meaning {
+const fn meaning(entry: &Entry<Asked, Note>) -> Meaning {
     if let Some(Note::Operation(_, meaning)) = note(entry) { *meaning } else { Meaning::Nothing }
 }
 
-/// Checks the history against a model, or against a level of isolation.
+/// What a workload asks of a history.
+#[derive(Clone)]
+enum Rule {
+    /// A model of `synod check`, or a level of isolation.
+    Named(String),
+    Set {
+        allows_stale: bool,
+    },
+    Queue(Promise),
+}
+
 struct Model {
-    name: String,
+    rule: Rule,
     is_undecided: bool,
 }
 
 impl Model {
     fn check(&mut self, history: &History) -> Option<Witness> {
-        let result = history.judge_all(&self.name);
-        self.is_undecided = result == Ok(false);
-        result.err()
+        let operations = &history.operations;
+        match &self.rule {
+            Rule::Named(model) => {
+                let result = history.judge(model);
+                self.is_undecided = result == Ok(false);
+                result.err()
+            }
+            Rule::Set { allows_stale } => collections::check_set(operations, *allows_stale).err(),
+            Rule::Queue(promise) => collections::check_queue(operations, *promise).err(),
+        }
     }
 }
 
-impl Checker<u32, Note> for Model {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
+impl Checker<Asked, Note> for Model {
+    fn observe(&mut self, entry: &Entry<Asked, Note>) -> Option<Witness> {
         if meaning(entry) != Meaning::Found || self.is_undecided {
             return None;
         }
@@ -330,7 +285,7 @@ impl Checker<u32, Note> for Model {
         if history.operations.len() <= FEW { self.check(history) } else { None }
     }
 
-    fn is_tested_by(&self, entry: &Entry<u32, Note>) -> bool {
+    fn is_tested_by(&self, entry: &Entry<Asked, Note>) -> bool {
         matches!(meaning(entry), Meaning::Found | Meaning::ReadBack)
             && System::current().run().history.has_observed
     }
@@ -350,8 +305,8 @@ impl Checker<u32, Note> for Model {
 
 struct NoLoss;
 
-impl Checker<u32, Note> for NoLoss {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
+impl Checker<Asked, Note> for NoLoss {
+    fn observe(&mut self, entry: &Entry<Asked, Note>) -> Option<Witness> {
         if !self.is_tested_by(entry) {
             return None;
         }
@@ -365,7 +320,7 @@ impl Checker<u32, Note> for NoLoss {
         Some(format!("{lost_at} lacks {} of the acknowledged writes: {quotes}{more}", lost.len()))
     }
 
-    fn is_tested_by(&self, entry: &Entry<u32, Note>) -> bool {
+    fn is_tested_by(&self, entry: &Entry<Asked, Note>) -> bool {
         meaning(entry) == Meaning::ReadBack
     }
 }
@@ -380,17 +335,17 @@ impl Workload {
 pub(super) fn invariants(client: Option<&Client>) -> Vec<Invariant> {
     let Some(client) = client else { return Vec::new() };
     let level = json!(client.isolation.unwrap_or(Isolation::StrictSerializable));
-    let (name, model) = match client.workload {
-        Workload::Register | Workload::Keys => (LINEARIZABILITY, "kv"),
-        Workload::Set => (LINEARIZABILITY, "set"),
-        Workload::Queue => (LINEARIZABILITY, "queue"),
-        Workload::Append => (ISOLATION, level.as_str().expect("a level has a name")),
-        Workload::Own => return Vec::new(),
+    let named = |model: &str| Rule::Named(model.to_owned());
+    let (name, rule) = match client.workload {
+        Workload::Register | Workload::Keys => (LINEARIZABILITY, named("kv")),
+        Workload::Set => (READS, Rule::Set { allows_stale: client.stale_reads != Some(false) }),
+        Workload::Queue => (DELIVERY, Rule::Queue(Promise::of(client))),
+        Workload::Append => (ISOLATION, named(level.as_str().expect("a level has a name"))),
+        Workload::Own => return Vec::from_iter(super::commands::invariant(client)),
     };
 
-    let model = model.to_owned();
     let mut of_model =
-        Invariant::new(name, move || Box::new(Model { name: model.clone(), is_undecided: false }));
+        Invariant::new(name, move || Box::new(Model { rule: rule.clone(), is_undecided: false }));
     let is_write = |note: &Note| matches!(note, Note::Operation(_, Meaning::Acknowledged));
     of_model.is_acknowledgement = Some(Box::new(is_write));
 

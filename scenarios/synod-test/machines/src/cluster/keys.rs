@@ -109,6 +109,10 @@ pub(super) struct Keys {
     /// Whether a single small write to a connection may arrive in parts.
     #[schemars(extend("x-drawn" = false))]
     pub(super) split_writes: bool,
+    /// Whether a thread may stall after a write, as on a busy machine. A search tries both.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) stalls: bool,
     /// Working directory of the programs, relative to the scenario.
     #[schemars(extend("x-drawn" = false))]
     pub(super) folder: PathBuf,
@@ -146,6 +150,7 @@ impl Default for Keys {
             loses_all: false,
             stale_pages: false,
             split_writes: true,
+            stalls: false,
             folder: PathBuf::from("."),
             files: BTreeMap::new(),
         }
@@ -189,6 +194,9 @@ pub(super) struct Group {
     /// Whether the command may exit with success.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) may_exit: bool,
+    /// Whether the command is repeated until it has succeeded, and then never runs again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) once: bool,
 }
 
 impl Group {
@@ -244,6 +252,18 @@ pub(super) struct Client {
     pub(super) keys: Option<u32>,
     /// Level that the transactions of `append` promise; by default `strict-serializable`.
     pub(super) isolation: Option<Isolation>,
+    /// Whether `register` and `keys` also compare and set; by default false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) cas: Option<bool>,
+    /// Whether a read of `set` may lack acknowledged values before the last round; by default true.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) stale_reads: Option<bool>,
+    /// How often `queue` may deliver a value; by default `exactly-once`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) delivery: Option<Delivery>,
+    /// Whether `queue` must deliver its values in order; by default true.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) ordered: Option<bool>,
     /// Variables of the environment. None is inherited.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) env: BTreeMap<String, Scalar>,
@@ -257,14 +277,24 @@ pub(super) enum Workload {
     Register,
     /// The same for several keys.
     Keys,
-    /// Values are added, and all must be there after the last fault.
+    /// Values are added and read, and all must be there after the last fault.
     Set,
-    /// Values are enqueued, and must come out once and in order after the last fault.
+    /// Values are enqueued and dequeued, and all must come out once and in order.
     Queue,
     /// Transactions read lists and append to them.
     Append,
-    /// The client chooses what it does, and checks it with assertions.
+    /// The client chooses what it does, and checks it with assertions or with its exit status.
     Own,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "MachineDelivery")]
+pub(super) enum Delivery {
+    /// No value comes out twice.
+    ExactlyOnce,
+    /// A value may come out again, also after later ones.
+    AtLeastOnce,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
@@ -281,10 +311,10 @@ pub(super) enum Routing {
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "MachineSearch")]
 pub(super) struct Search {
-    /// Number of runs; by default 100.
+    /// Number of runs, in place of the budget of work.
     runs: Option<u64>,
     /// Kinds of fault that are drawn, such as `["crash", "partition"]`.
     faults: Option<Vec<String>>,
     /// The search goes on past each failure that has one of these texts in its message or its story.
-    known: Option<Vec<String>>,
+    pub(super) known: Option<Vec<String>>,
 }

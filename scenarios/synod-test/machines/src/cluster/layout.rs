@@ -27,7 +27,7 @@ const LEAST_MEMORY: u64 = 16 << 20;
 const OF_HOST: [&str; 4] = ["host", "index", "number", "address"];
 
 /// Those that the command of an operation can have too.
-const OF_OPERATION: [&str; 3] = ["key", "value", "seed"];
+const OF_OPERATION: [&str; 4] = ["key", "value", "expected", "seed"];
 
 pub(super) struct Host {
     pub(super) name: String,
@@ -38,6 +38,7 @@ pub(super) struct Host {
     /// The earlier host on whose prepared disk `prepare` runs.
     pub(super) copy_of: Option<NodeId>,
     pub(super) may_exit: bool,
+    runs_once: bool,
 }
 
 /// It is complete only if it has no errors.
@@ -178,7 +179,8 @@ impl Cluster {
         }
 
         let asks = self.keys.client.as_ref().and_then(|client| client.asks.as_deref());
-        let is_asked = asks.map_or(self.keys.machine.len() == 1, |name| name == group.name);
+        let is_only = !group.once && self.keys.machine.iter().filter(|it| !it.once).count() == 1;
+        let is_asked = asks.map_or(is_only, |name| name == group.name);
         let copy_of = group.copy_of.as_ref().and_then(|name| self.prepared_host(name, path));
         // A command that does nothing still puts the machine's own files on a copied disk.
         let nothing = copy_of.map(|_| Command::Line("/bin/sh -c :".to_owned()));
@@ -202,8 +204,16 @@ impl Cluster {
             let prepare = prepare.map(|command| program_of("prepare", command));
 
             self.asked.extend(is_asked.then_some(NodeId(self.hosts.len() as u32)));
-            let may_exit = group.may_exit;
-            self.hosts.push(Host { name, group: place, program, prepare, copy_of, may_exit });
+            let (may_exit, runs_once) = (group.may_exit, group.once);
+            self.hosts.push(Host {
+                name,
+                group: place,
+                program,
+                prepare,
+                copy_of,
+                may_exit,
+                runs_once,
+            });
         }
     }
 
@@ -350,6 +360,22 @@ impl Cluster {
         if client.isolation.is_some() && client.workload != Workload::Append {
             self.refuse("client.isolation", "only the workload `append` has transactions");
         }
+        let is_of = |workload| client.workload == workload;
+        for (key, is_set, applies, owner) in [
+            (
+                "cas",
+                client.cas.is_some(),
+                is_of(Workload::Register) || is_of(Workload::Keys),
+                "`register` and `keys`",
+            ),
+            ("stale_reads", client.stale_reads.is_some(), is_of(Workload::Set), "`set`"),
+            ("delivery", client.delivery.is_some(), is_of(Workload::Queue), "`queue`"),
+            ("ordered", client.ordered.is_some(), is_of(Workload::Queue), "`queue`"),
+        ] {
+            if is_set && !applies {
+                self.refuse(&format!("client.{key}"), format!("this key applies only to {owner}"));
+            }
+        }
         self.check_commands(client);
         if !(1..=MOST_HOSTS).contains(&count) {
             return self
@@ -391,12 +417,12 @@ impl Cluster {
         &self.hosts[node.index()].program
     }
 
-    pub(crate) fn client_programs(&self) -> &[Program] {
-        &self.clients
+    pub(crate) fn runs_once(&self, node: NodeId) -> bool {
+        self.hosts.get(node.index()).is_some_and(|host| host.runs_once)
     }
 
-    pub(crate) const fn has_clients(&self) -> bool {
-        !self.clients.is_empty()
+    pub(crate) fn client_programs(&self) -> &[Program] {
+        &self.clients
     }
 
     pub(crate) const fn has_commands(&self) -> bool {
@@ -433,6 +459,8 @@ impl Cluster {
         (system.timescale, system.start_up) = (Some(self.keys.timescale), Some(self.keys.start_up));
         system.date =
             self.keys.unix_time.map(|seconds| std::time::Duration::from_secs(seconds.into()));
+        system.known = self.keys.search.iter().flat_map(|it| it.known.clone()).flatten().collect();
+        system.has_stalls = self.keys.stalls;
         system.declined = self.keys.decline.iter().cloned().collect();
         system.directory = std::path::absolute(&self.keys.folder).unwrap_or_default();
         (system.must_recover, system.cluster) = (true, Some(Arc::clone(self)));

@@ -8,7 +8,7 @@ use sim_core::id::NodeId;
 
 use super::Cluster;
 use crate::invariant::{Invariant, note};
-use crate::problem::Note;
+use crate::problem::{Asked, Note};
 use crate::{Line, System};
 
 pub(super) const NEVER: &str = "never";
@@ -16,14 +16,14 @@ pub(super) const NEVER: &str = "never";
 /// So much of a line is quoted.
 const QUOTED: usize = 400;
 
-fn line(entry: &Entry<u32, Note>) -> Option<&Line> {
+fn line(entry: &Entry<Asked, Note>) -> Option<&Line> {
     if let Note::Record(value) = note(entry)? { value.get() } else { None }
 }
 
 struct Never(Arc<Cluster>);
 
-impl Checker<u32, Note> for Never {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
+impl Checker<Asked, Note> for Never {
+    fn observe(&mut self, entry: &Entry<Asked, Note>) -> Option<Witness> {
         let Line { node, text, .. } = line(entry)?;
         let pattern = self.0.never.iter().find(|pattern| pattern.is_match(text))?;
         let host = System::current().label(NodeId(*node as u32));
@@ -31,7 +31,7 @@ impl Checker<u32, Note> for Never {
         Some(format!("{:?} matches a line of {host}: {quote}", pattern.as_str()))
     }
 
-    fn is_tested_by(&self, entry: &Entry<u32, Note>) -> bool {
+    fn is_tested_by(&self, entry: &Entry<Asked, Note>) -> bool {
         line(entry).is_some()
     }
 }

@@ -23,11 +23,13 @@ use sim_core::protocol::{Contract, Premises};
 use sim_core::settings::{ConfigError, Field, Origin, Settings, SettingsError, Value};
 use sim_core::setup::Setup;
 use sim_core::simulation::{Entry, Simulation};
-use sim_core::time::Duration;
+use sim_core::time::{Duration, Time};
 use sim_core::trace::{StepSink, Struck, Trace};
 use sim_core::workload::{GivenOperation, Workload};
 
 use super::assertions::ASSERTIONS;
+use super::collections::{DELIVERY, READS};
+use super::commands::TEST_COMMAND;
 use super::history::{ISOLATION, JUDGE, LINEARIZABILITY};
 use super::keys::Keys;
 use super::patterns::NEVER;
@@ -68,6 +70,9 @@ static ENTRY: Entry = Entry {
     properties: &[
         LINEARIZABILITY,
         ISOLATION,
+        READS,
+        DELIVERY,
+        TEST_COMMAND,
         NO_LOST_WRITE,
         NEVER,
         ASSERTIONS,
@@ -166,6 +171,7 @@ fn build(
         cluster,
         upgrades,
         last_evidence: Mutex::default(),
+        remains: Mutex::default(),
         files_read: Mutex::default(),
         requests: OnceLock::new(),
     }))
@@ -176,6 +182,8 @@ struct Machines {
     cluster: Arc<Cluster>,
     upgrades: Vec<Cluster>,
     last_evidence: Mutex<Evidence>,
+    /// The system of a run that was cancelled, or that has failed in a search. It may have taken minutes.
+    remains: Mutex<Option<Arc<System>>>,
     files_read: Mutex<BTreeSet<String>>,
     /// Those of a job in its first run, at which incidents are aimed.
     requests: OnceLock<Requests>,
@@ -269,6 +277,9 @@ impl Machines {
         self.amend(&mut outcome, &system);
 
         lock(&self.files_read).extend(files_of(&system, RealFiles::inputs));
+        if system.run().is_cancelled() {
+            lock(&self.remains).get_or_insert_with(|| Arc::clone(&system));
+        }
         let fatal = system.seen().fatal.clone();
         if let Some(reason) = fatal {
             // Later runs are not made. This one ends as they do, or repeating it would look like nondeterminism.
@@ -331,15 +342,23 @@ impl Machines {
         };
         let lacks_last_round = !self.cluster.clients.is_empty() && !run.history.is_last_round_over
             || job.is_some() && run.job.end.is_none();
+        let lacks_single_command =
+            system.hosts().any(|host| system.runs_once(host) && !run.done_once.contains(host));
         let (verdict, reason) = match (outcome.verdict, outcome.first_violation()) {
             (Verdict::Unsafe, Some(end)) if end.property == NO_PANIC => {
                 (Verdict::Panicked, end.witness.lines().next().unwrap_or_default().to_owned())
+            }
+            // A command that forms a cluster need not be able to finish what a fault has interrupted.
+            (Verdict::Stalled, _) if run.has_faults && lacks_single_command => {
+                (Verdict::Inconclusive, "nothing_due".to_owned())
             }
             (Verdict::Pass, _) if lacks_last_round => {
                 (Verdict::Inconclusive, "short_horizon".to_owned())
             }
             (Verdict::Pass, _)
-                if [LINEARIZABILITY, ISOLATION, NO_LOST_WRITE].into_iter().any(is_unjudged)
+                if [LINEARIZABILITY, ISOLATION, READS, DELIVERY, NO_LOST_WRITE]
+                    .into_iter()
+                    .any(is_unjudged)
                     || job.is_some() && !run.job.has_called() =>
             {
                 (Verdict::Inconclusive, "nothing_due".to_owned())
@@ -364,6 +383,10 @@ impl Programs for Machines {
     fn hosts(&self) -> Vec<String> {
         let services = self.cluster.job.iter().flat_map(|job| &job.services);
         self.cluster.hosts.iter().map(|host| &host.name).chain(services).cloned().collect()
+    }
+
+    fn asked(&self) -> Vec<NodeId> {
+        self.cluster.asked.clone()
     }
 
     fn admit(&self) -> Result<(), String> {
@@ -399,8 +422,15 @@ impl Programs for Machines {
     }
 
     fn export(&self, seed: u64, folder: &Path) -> std::io::Result<()> {
-        let (_, (), system) = self.around((seed, false), |inner| (inner.run(seed), ()));
+        let kept = lock(&self.remains).take_if(|system| system.run().seed == seed);
+        let system = kept.or_else(|| self.around((seed, false), |inner| (inner.run(seed), ())).2);
         system.map_or(Ok(()), |system| export::write(&system, folder))
+    }
+
+    fn cancelled(&self) -> Option<(u64, Time)> {
+        let system = lock(&self.remains).clone()?;
+        let run = system.run();
+        run.is_cancelled().then_some((run.seed, run.now))
     }
 
     fn files_read(&self) -> BTreeSet<String> {
@@ -440,6 +470,9 @@ impl Simulation for Machines {
                 doubt.first = secrets::masked(&doubt.first);
             }
             *lock(&self.last_evidence) = evidence;
+            if outcome.verdict > Verdict::Inconclusive {
+                lock(&self.remains).get_or_insert(system);
+            }
         }
         (outcome, events)
     }

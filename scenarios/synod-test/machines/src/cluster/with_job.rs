@@ -30,6 +30,7 @@ impl Group {
             memory: None,
             processes: None,
             may_exit: true,
+            once: false,
         }
     }
 }

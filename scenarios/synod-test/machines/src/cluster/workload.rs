@@ -6,11 +6,17 @@ use serde_json::{Map, Value as Json, json};
 
 use super::keys::{Client, Workload};
 use crate::Op;
+use crate::problem::Access;
 
 const USUAL_KEYS: u32 = 5;
 
 /// The most steps of a transaction. Each appends a value of its own, in the last digit.
 const MOST_STEPS: u64 = 4;
+
+/// One in so many operations reads the whole set, which takes long. A queue gets fewer dequeues than enqueues, so that
+/// faults find values in it.
+const READS_OF_A_SET: u64 = 8;
+const READS_OF_A_QUEUE: u64 = 3;
 
 /// So much of a wrong answer is quoted.
 const QUOTED: usize = 300;
@@ -23,6 +29,8 @@ pub(super) enum Request {
     Setup,
     Read(u32),
     Write(u32, u64),
+    /// A key, the value that it must have, and its new value.
+    Swap(u32, u64, u64),
     Add(u64),
     ReadAll,
     Enqueue(u64),
@@ -50,12 +58,27 @@ impl Client {
     /// A request of the load. In the calm phase no key is written, since that would hide the loss of its value.
     pub(super) fn draw(&self, op: &Op, is_calm: bool) -> Request {
         let key = || op.below(self.key_count().into()) as u32;
+        let access = op.asked.access;
+        let reads = |one_in: u64| match access {
+            Access::Any => !is_calm && op.below(one_in) == 0,
+            _ => access == Access::Read,
+        };
         match self.workload {
-            Workload::Register | Workload::Keys if is_calm || op.below(2) == 0 => {
-                Request::Read(key())
+            Workload::Register | Workload::Keys if is_calm || reads(2) => Request::Read(key()),
+            // What it expects is known only when its turn comes.
+            Workload::Register | Workload::Keys if self.cas == Some(true) && op.below(2) == 0 => {
+                Request::Swap(key(), 0, op.id())
+            }
+            Workload::Set if reads(READS_OF_A_SET) => Request::ReadAll,
+            Workload::Queue if reads(READS_OF_A_QUEUE) => Request::Dequeue,
+            Workload::Append if access == Access::Read => {
+                let (first, count) = (key(), self.key_count());
+                let keys = (first..first + count.min(MOST_STEPS as u32)).map(|key| key % count);
+                Request::Transaction(keys.map(|key| (key, None)).collect())
             }
             Workload::Append => {
-                let step = |place| (key(), (op.below(2) == 0).then_some(op.id() * 10 + place));
+                let appends = |place| op.below(2) == 0 || place == 0 && access == Access::Write;
+                let step = |place| (key(), appends(place).then_some(op.id() * 10 + place));
                 Request::Transaction((0..=op.below(MOST_STEPS)).map(step).collect())
             }
             _ => self.write(op),
@@ -91,6 +114,9 @@ impl Request {
             Self::Write(key, value) => {
                 json!({ "f": "write", "key": key_name(*key), "value": value })
             }
+            Self::Swap(key, expected, value) => {
+                json!({ "f": "cas", "key": key_name(*key), "value": [expected, value] })
+            }
             Self::Add(value) => json!({ "f": "add", "value": value }),
             Self::ReadAll => json!({ "f": "read" }),
             Self::Enqueue(value) => json!({ "f": "enqueue", "value": value }),
@@ -107,7 +133,10 @@ impl Request {
     /// The values that it stores.
     pub(super) fn written(&self) -> Vec<u64> {
         match self {
-            Self::Write(_, value) | Self::Add(value) | Self::Enqueue(value) => vec![*value],
+            Self::Write(_, value)
+            | Self::Swap(_, _, value)
+            | Self::Add(value)
+            | Self::Enqueue(value) => vec![*value],
             Self::Transaction(steps) => steps.iter().filter_map(|(_, value)| *value).collect(),
             _ => Vec::new(),
         }
@@ -137,7 +166,7 @@ impl Request {
             let more = if quote.len() < line.len() { "…" } else { "" };
             format!("answered `{self}` with {quote}{more}, but {expected}")
         };
-        let mut answer: Json = serde_json::from_str(line)
+        let mut answer: Json = super::json::read(line)
             .map_err(|error| wrong(&format!("that is no JSON on one line: {error}")))?;
         let error = || match answer.get("error") {
             Some(Json::String(text)) => {
@@ -168,6 +197,9 @@ impl Request {
             Self::Read(_) | Self::Dequeue => value
                 .filter(|value| value.is_null() || value.is_i64())
                 .ok_or("its \"value\" must be a whole number without quotes, or null if there is none"),
+            Self::Swap(..) => value
+                .filter(Json::is_boolean)
+                .ok_or("its \"value\" must be true if it has set the key, and false if that had another value"),
             Self::ReadAll => value
                 .filter(is_list)
                 .ok_or("its \"value\" must be a list of whole numbers without quotes, such as [3, 5] or []"),
@@ -181,7 +213,7 @@ impl Request {
                         && (found[2] == asked[2] || is_read && is_list(&found[2]))
                 };
                 if value.as_array().map(Vec::len) != Some(steps.len()) || !(0..steps.len()).all(is_right) {
-                    return Err("its \"value\" must be the steps, with a list of whole numbers in each read: [[\"r\", \"k1\", [3, 5]]]");
+                    return Err("its \"value\" must repeat the steps that were asked, with a list of whole numbers in each read: [[\"r\", \"k1\", [3, 5]]]");
                 }
                 for place in 0..steps.len() {
                     if value[place][2].is_null() {
@@ -201,6 +233,7 @@ impl fmt::Display for Request {
             Self::Setup => f.write_str("setup"),
             Self::Read(key) => write!(f, "read k{key}"),
             Self::Write(key, value) => write!(f, "write k{key} = {value}"),
+            Self::Swap(key, expected, value) => write!(f, "cas k{key} from {expected} to {value}"),
             Self::Add(value) => write!(f, "add {value}"),
             Self::ReadAll => f.write_str("read"),
             Self::Enqueue(value) => write!(f, "enqueue {value}"),

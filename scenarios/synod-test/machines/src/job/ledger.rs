@@ -2,10 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::checker::{Checker, Witness};
 use sim_core::gauge::{Measure, Metric};
 use sim_core::harm::{Count, Figure, Harm};
-use sim_core::history::Entry;
 use sim_core::machine::Evidence;
 use sim_core::meaning::{Better, Column, Described};
 use sim_core::providers::Traffic;
@@ -15,7 +13,7 @@ use super::incidents::{Begun, NAMES};
 use super::keys::{Incident, Kind, Tool};
 use super::tools::Effects;
 use super::{Job, Requests};
-use crate::invariant::{Invariant, note};
+use crate::invariant::Invariant;
 use crate::problem::Note;
 
 pub(crate) const DEADLINE: &str = "deadline";
@@ -319,22 +317,6 @@ impl Ledger {
     }
 }
 
-/// Reports what the ledger says of one property.
-struct Reporter(&'static str);
-
-impl Checker<u32, Note> for Reporter {
-    fn observe(&mut self, entry: &Entry<u32, Note>) -> Option<Witness> {
-        match note(entry)? {
-            Note::Judged(property, violation) if *property == self.0 => violation.clone(),
-            _ => None,
-        }
-    }
-
-    fn is_tested_by(&self, entry: &Entry<u32, Note>) -> bool {
-        matches!(note(entry), Some(Note::Judged(property, _)) if *property == self.0)
-    }
-}
-
 impl Job {
     pub(crate) fn invariants(&self) -> Vec<Invariant> {
         let mut names = vec![DEADLINE, RESULT];
@@ -342,9 +324,6 @@ impl Job {
             (self.keys.most_calls.is_some() || self.keys.most_cost.is_some()).then_some(BUDGET),
         );
         names.extend((!self.endpoints.is_empty()).then_some(EFFECTS));
-        names
-            .into_iter()
-            .map(|name| Invariant::new(name, move || Box::new(Reporter(name))))
-            .collect()
+        names.into_iter().map(Invariant::judged).collect()
     }
 }

@@ -120,6 +120,7 @@ impl Processes for Thread {
     }
 
     fn fork(&self) -> Result<Arc<dyn Os>> {
+        self.machine().system().work.count_start();
         let most = self.program().most_processes;
         if lock(&self.tree.processes).len() >= most as usize {
             let is_of_file = self.machine().system().cluster.is_some();
@@ -155,6 +156,7 @@ impl Processes for Thread {
     }
 
     fn execute(&self, executable: &Executable) {
+        self.machine().system().work.count_start();
         let transient = lock(&self.process.descriptors).transient.clone();
         transient.into_iter().for_each(|fd| self.discard(fd));
         lock(&self.process.alarms).remove_created();

@@ -32,8 +32,8 @@ pub(super) struct Console {
     last: VecDeque<String>,
     /// The latest panic, and its first lines. A dump of all stacks may follow them.
     panic: Option<(Sign, Vec<String>)>,
-    /// The line by which the first was recognised.
-    pub(super) first_panic: Option<String>,
+    /// The line by which one was recognised, until that is taken.
+    new_panic: Option<String>,
 }
 
 impl Console {
@@ -74,7 +74,7 @@ impl Console {
         match (panic_lines::sign(&line, ended.follows_heading), &mut self.panic) {
             // Other threads may fail while the process goes down.
             (Some(sign), earlier) if !sign.statuses.is_empty() || earlier.is_none() => {
-                self.first_panic.get_or_insert_with(|| quote.trim().to_owned());
+                self.new_panic.get_or_insert_with(|| quote.trim().to_owned());
                 *earlier = Some((sign, vec![quote.clone()]));
             }
             (_, Some((_, lines))) if lines.len() < QUOTED_LINES => lines.push(quote.clone()),
@@ -86,6 +86,10 @@ impl Console {
         }
         self.last.push_back(quote);
         Some(line)
+    }
+
+    pub(super) const fn take_new_panic(&mut self) -> Option<String> {
+        self.new_panic.take()
     }
 
     /// Whether an exit with this status is the end of a panic.

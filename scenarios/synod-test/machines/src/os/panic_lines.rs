@@ -14,7 +14,8 @@ const JAVA: Sign = Sign { statuses: &[1], is_first_line: true };
 const PYTHON: Sign = Sign { statuses: &[1], is_first_line: false };
 const NODE_JS: Sign = Sign { statuses: &[1, 7], is_first_line: false };
 
-/// In Python and Java, an exception ends any other thread than the main one alone.
+/// In Python and Java, an exception ends any other thread than the main one alone. So does a panic in a handler of Go's
+/// HTTP server.
 const OF_THREAD: Sign = Sign { statuses: &[], is_first_line: true };
 
 /// Whether a line is the heading of a traceback of Python.
@@ -39,7 +40,7 @@ pub(super) fn sign(line: &str, follows_heading: bool) -> Option<Sign> {
         Some(GO_OR_RUST)
     } else if line.starts_with("Exception in thread \"main\" ") {
         Some(JAVA)
-    } else if line.starts_with("Exception in thread ") {
+    } else if line.starts_with("Exception in thread ") || line.contains("http: panic serving ") {
         Some(OF_THREAD)
     } else if follows_heading && is_outermost {
         Some(PYTHON)

@@ -216,6 +216,7 @@ impl Thread {
         }
         if !is_described(key) {
             let is_installed = self.is_installed(key);
+            self.machine().system().work.count_file();
             self.machine().system().seen().real_files.note_file(key, &metadata, is_installed);
         }
         Ok(fs::File::open(path)?)

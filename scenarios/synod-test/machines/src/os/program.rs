@@ -70,10 +70,7 @@ impl Thread {
                 machine.lock().outputs.push(Output::Note(note));
             }
         }
-        if let Some(line) = &console.first_panic {
-            let first = &mut system.seen().first_printed_panic;
-            first.get_or_insert_with(|| format!("{}: {line}", machine.label()));
-        }
+        machine.lock().outputs.extend(console.take_new_panic().map(Output::Panic));
     }
 
     /// Counts output towards the limit of a run, and fails the run beyond that.
@@ -106,6 +103,16 @@ impl Thread {
         self.halt(Cause::Unsupported, sentence);
     }
 
+    /// Ends the run if nobody waits for it any more. One step of a program can take many seconds.
+    fn halt_if_cancelled(&self) -> bool {
+        let is_cancelled = self.machine().system().run().is_cancelled();
+        // The threads of a machine that has crashed wake up only to leave.
+        if is_cancelled && !self.has_crashed() && !self.machine().has_ended() {
+            self.halt(Cause::Unsupported, "was interrupted");
+        }
+        is_cancelled
+    }
+
     /// Ends the whole tree at once, so that no further thread runs.
     pub(super) fn halt(&self, cause: Cause, sentence: &str) {
         for stream in 0..2 {
@@ -124,6 +131,9 @@ impl Thread {
     fn end_node(&self, ending: Ending) {
         let is_of_panic = |status| lock(&self.program().console).is_of_panic(status);
         let is_stopping = self.program().is_stopping.load(Relaxed);
+        if let Ending::Exit(status) = ending {
+            self.machine().fate().status = Some(status);
+        }
         let (cause, verb) = match ending {
             Ending::Exit(0) => (Cause::Success, ""),
             Ending::Exit(status) if is_of_panic(status) => (Cause::Panic, "panicked and "),
@@ -149,6 +159,7 @@ impl Programs for Thread {
         self.count_call();
         self.machine().system().work.count_call();
         self.is_interrupted.store(false, Relaxed);
+        self.halt_if_cancelled();
         if self.has_crashed() || self.machine().has_ended() {
             return None;
         }
@@ -222,6 +233,9 @@ impl Programs for Thread {
 
     fn ends_after(&self, computed: Duration) -> bool {
         let Some(cluster) = &self.machine().system().cluster else { return false };
+        if self.halt_if_cancelled() {
+            return true;
+        }
         let limit = cluster.work_limit();
         let is_over = crate::span(computed) >= limit;
         if is_over {

@@ -89,6 +89,7 @@ pub(super) fn execute(
     let (mut traced, executable) = launch(program)?;
     let system = machine.system();
     let key = executable.strip_prefix(&system.directory).unwrap_or(&executable);
+    system.work.count_start();
     system.seen().real_files.note_file(key, &executable.metadata()?, true);
 
     let (own, program) = own(machine, program);

@@ -8,15 +8,20 @@ use sim_core::time::Duration;
 
 use super::{Hosted, RUNTIMES, Timer, makes_operations, real, with_causes};
 use crate::Program;
+use crate::cluster::commands::{CANNOT_TELL, CommandEnd};
 use crate::cluster::driver::Driver;
 use crate::duties::Duty;
 use crate::job::JOB;
 use crate::job::server::Server;
 use crate::machine::Machine;
+use crate::operations::calm_interval;
 use crate::problem::Note;
 use crate::runtime::{self, Idle, Input, Runtime};
 use crate::supervisor::Cause;
 use crate::system::{Node, System};
+
+/// A process gets this part of the timescale to die of a panic that it has printed.
+const PANICS_IN_A_TIMESCALE: u64 = 20;
 
 impl Hosted {
     pub(super) fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
@@ -26,6 +31,9 @@ impl Hosted {
         }
 
         let system = System::current();
+        if system.run().done_once.contains(ctx.me()) {
+            return;
+        }
         if let Some(job) = system.job() {
             if job.service(ctx.me()).is_some() {
                 return self.start(None, ctx);
@@ -116,7 +124,12 @@ impl Hosted {
     /// Handles a process that has ended itself.
     pub(super) fn supervise(&mut self, cause: Cause, text: &str, ctx: &mut Context<'_, Self>) {
         if cause != Cause::Unsupported && self.driver.as_ref().is_some_and(Driver::has_commands) {
-            return self.end_command((cause != Cause::Success).then_some(text), ctx);
+            let end = match (cause, self.machine.fate().status) {
+                (Cause::Success, _) => CommandEnd::Success,
+                (_, Some(CANNOT_TELL)) => CommandEnd::Unknown(text),
+                _ => CommandEnd::Failure(text),
+            };
+            return self.end_command(end, ctx);
         }
         let first_line = text.lines().next().unwrap_or_default();
         if self.is_stopping && matches!(cause, Cause::Success | Cause::Error) {
@@ -128,6 +141,9 @@ impl Hosted {
         let system = System::current();
         if let Some(job) = system.job().filter(|_| ctx.me() == JOB && cause != Cause::Unsupported) {
             return self.end_job(job, (cause, text), ctx);
+        }
+        if system.runs_once(ctx.me()) && cause != Cause::Unsupported {
+            return self.end_single_command(cause, first_line, ctx);
         }
         let waited = self.machine.lock().tcp.time_without_answer();
         self.machine.give_up_after(waited);
@@ -143,9 +159,7 @@ impl Hosted {
             _ => sentence,
         };
         if !has_supervisor || !self.machine.fate().excuses(cause) {
-            system.seen().first_failure.get_or_insert_with(|| sentence.clone());
-            system.run().has_failed = true;
-            return ctx.indicate(Note::Failure(sentence));
+            return Self::fail_run(sentence, ctx);
         }
 
         ctx.log(format!("ends: it {first_line}"));
@@ -161,6 +175,58 @@ impl Hosted {
         system.seen().first_restart.get_or_insert(sentence);
         self.owe(Duty::StayUp, &format!("does not stay up: it {first_line}"), ctx);
         Self::restart_soon(ctx);
+    }
+
+    /// Handles the end of a command that runs once. The servers that it needs may not be up yet, so a failure is repeated.
+    fn end_single_command(&mut self, cause: Cause, end: &str, ctx: &mut Context<'_, Self>) {
+        ctx.log(format!("ends: it {end}"));
+        self.end_process(ctx);
+
+        let system = System::current();
+        if cause == Cause::Success {
+            system.run().done_once.insert(ctx.me());
+            system.run().unsteady.remove(&ctx.me());
+            return Duty::Run.fulfil(ctx.me(), ctx);
+        }
+        self.owe(Duty::Run, &format!("has never succeeded with its command: it {end}"), ctx);
+        ctx.set_timer(Timer::Restart, calm_interval());
+    }
+
+    /// Handles a panic that a program has printed. It fails the run even if only one thread or one child ends by it.
+    pub(super) fn note_panic(&mut self, line: &str, ctx: &mut Context<'_, Self>) {
+        let system = System::current();
+        // How a job or a command ends is its answer.
+        let is_answer = system.job().is_some() && ctx.me() == JOB
+            || system.runs_once(ctx.me())
+            || self.driver.as_ref().is_some_and(Driver::has_commands);
+        if is_answer || self.panic.is_some() || self.machine.fate().excuses(Cause::Panic) {
+            return;
+        }
+
+        let sentence = format!("{} printed a panic: {line}", self.machine.label());
+        // The rest of the run is still worth its checks.
+        if system.known.iter().any(|text| sentence.contains(text)) {
+            system.run().known_panic.get_or_insert(sentence);
+        } else {
+            self.panic = Some(sentence);
+            // The end of the whole process would be the better account.
+            let delay = system.timescale().as_nanos() / PANICS_IN_A_TIMESCALE;
+            ctx.set_timer(Timer::Panic, Duration::from_nanos(delay));
+        }
+    }
+
+    pub(super) fn fail_by_panic(&self, ctx: &mut Context<'_, Self>) {
+        let sentence = self.panic.clone().expect("it has set this timer");
+        if !self.machine.system().run().has_failed {
+            Self::fail_run(sentence, ctx);
+        }
+    }
+
+    pub(super) fn fail_run(sentence: String, ctx: &mut Context<'_, Self>) {
+        let system = System::current();
+        system.seen().first_failure.get_or_insert_with(|| sentence.clone());
+        system.run().has_failed = true;
+        ctx.indicate(Note::Failure(sentence));
     }
 
     pub(super) fn restart_soon(ctx: &mut Context<'_, Self>) {
@@ -201,7 +267,7 @@ impl Hosted {
 
     pub(super) fn become_steady(&self, ctx: &mut Context<'_, Self>) {
         // A pause may have held back the timer, so that the end of the process came too late to cancel it.
-        if Self::has_process(ctx) {
+        if Self::has_process(ctx) && !self.machine.system().runs_once(ctx.me()) {
             self.machine.system().run().unsteady.remove(&ctx.me());
             Duty::Run.fulfil(ctx.me(), ctx);
             Duty::StayUp.fulfil(ctx.me(), ctx);
@@ -214,9 +280,10 @@ impl Hosted {
             let system = System::current();
             let run = system.run();
             // A job that has waited for its start, or has ended, does not start again.
-            let is_again = system.job().is_none()
-                || ctx.me() != JOB
-                || run.job.starts > 0 && run.job.end.is_none();
+            let is_again = match system.job() {
+                Some(_) if ctx.me() == JOB => run.job.starts > 0 && run.job.end.is_none(),
+                _ => !run.done_once.contains(ctx.me()),
+            };
             drop(run);
             if is_again {
                 ctx.log("starts again".to_owned());

@@ -5,6 +5,7 @@ use sim_core::time::Time;
 
 use super::{Hosted, Timer};
 use crate::cluster::assertions::Line;
+use crate::cluster::commands::CommandEnd;
 use crate::cluster::driver::Order;
 use crate::problem::Note;
 use crate::runtime::Input;
@@ -20,10 +21,10 @@ impl Hosted {
         }
     }
 
-    /// Takes the answer of a command that has ended. `failure` says how, unless that was with success.
-    pub(super) fn end_command(&mut self, failure: Option<&str>, ctx: &mut Context<'_, Self>) {
+    /// Takes the answer of a command that has ended.
+    pub(super) fn end_command(&mut self, end: CommandEnd<'_>, ctx: &mut Context<'_, Self>) {
         self.end_process(ctx);
-        match self.driver.as_mut().expect("only a client has commands").take_exit(failure, ctx) {
+        match self.driver.as_mut().expect("only a client has commands").take_exit(end, ctx) {
             Ok(Some(result)) => self.end_operation(result, ctx),
             Ok(None) => {}
             Err(sentence) => self.supervise(Cause::Unsupported, &sentence, ctx),
@@ -38,7 +39,7 @@ impl Hosted {
             Timer::Answer if driver.has_commands() && Self::has_process(ctx) => {
                 let time = self.machine.system().timescale();
                 let failure = format!("was killed after the `timescale` of {time}");
-                self.end_command(Some(&failure), ctx);
+                self.end_command(CommandEnd::Unknown(&failure), ctx);
             }
             Timer::Answer if !driver.has_commands() => {
                 if let Some(sentence) = driver.silence() {

@@ -43,7 +43,7 @@ fn a_replaced_file_needs_its_own_sync_and_that_of_its_directory() {
 }
 
 #[test]
-fn the_own_module_needs_a_sync_of_the_directory_only_on_request() {
+fn the_own_module_needs_a_sync_of_the_directory_too() {
     let node = async |_| {
         let file = synod_test::fs::File::options().create(true).write(true).open("epoch").await?;
         let epoch = file.metadata().await?.len() + 1;
@@ -52,8 +52,8 @@ fn the_own_module_needs_a_sync_of_the_directory_only_on_request() {
         record(epoch as usize);
         Ok(())
     };
-    rising(fresh().nodes(1, node)).run();
-    fails(rising(unshrunk().nodes(1, node)).strict_directories(), &["sync of the directory"]);
+    rising(fresh().nodes(1, node)).faults("crash kill").set("file_system=common").run();
+    fails(rising(unshrunk().nodes(1, node)), &["sync of the directory"]);
 }
 
 #[test]

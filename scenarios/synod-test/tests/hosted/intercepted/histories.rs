@@ -173,7 +173,7 @@ fn writes_are_read_back_from_each_node() {
 #[test]
 fn reading_back_needs_a_write_and_a_calm_phase() {
     let test = |bug| read_back([bug; 2]).faults("none").runs(1);
-    fails(test(Bug::RejectsWrites), &["no operation of a client succeeded"]);
+    fails(test(Bug::RejectsWrites), &["no operation has ever succeeded", "read-only"]);
     fails(test(Bug::None).set("calm_phase=false"), &["`no lost writes` was never checked"]);
 }
 

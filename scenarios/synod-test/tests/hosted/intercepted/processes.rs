@@ -47,7 +47,7 @@ fn a_kill_can_come_between_two_calls_and_stays_a_kill_when_it_is_shrunk() {
         .nodes(1, node)
         .faults("kill")
         .always("whole", |seen: &[bool]| !seen.contains(&true));
-    fails(test, &["1 node; kill n0 at disk event", "starts again", "reads from /file \"\""]);
+    fails(test, &["1 node; kill n0 at", "starts again", "reads from /file \"\""]);
 }
 
 type End = fn() -> TaskResult;

@@ -38,6 +38,7 @@ fn a_named_fault_without_an_effect_is_a_warning() {
     let test = fresh()
         .nodes(1, echo)
         .clients(1, dial)
+        .without_recovery()
         .faults("partition=n0 at=1s for=2s disk-full=n0 at=0s for=1s");
     let passed = test.runs(2).try_run().unwrap();
     assert_eq!(
@@ -57,14 +58,14 @@ fn a_service_that_never_recovers_is_a_warning_or_a_failure() {
         if std::fs::File::create_new("lock").is_ok() { echo(id).await } else { Ok(()) }
     };
     let test = || failing().nodes(1, server).clients(1, dial).faults("kill").runs(8);
-    let warnings = test().runs(size(2, 8)).try_run().unwrap().warnings;
+    let warnings = test().without_recovery().runs(size(2, 8)).try_run().unwrap().warnings;
     assert!(
         warnings[0].contains("c0 still fail: Connection refused")
-            && warnings[0].contains(".recovers()"),
+            && warnings[0].contains(".without_recovery()"),
         "{warnings:?}"
     );
 
-    let story = fails(test().recovers(), &["`recovery` is violated", "refused"]);
+    let story = fails(test(), &["`recovery` is violated", "refused"]);
     if is_whole_range() {
         assert!(story.contains("shrunk to: 1 node; kill"), "{story}");
     }
@@ -82,6 +83,7 @@ fn the_last_operation_comes_after_the_last_fault() {
             .nodes(1, echo)
             .clients(1, client)
             .faults("crash")
+            .without_recovery()
             .eventually("serves", |seen: &[bool]| seen.last() != Some(&false))
     };
     assert!(test().runs(size(2, 40)).try_run().unwrap().warnings.is_empty());

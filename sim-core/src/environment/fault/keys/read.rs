@@ -20,7 +20,7 @@ impl Keys {
         let knobs = self.kind.info().knobs;
         let momentary = !self.kind.lasts() && !knobs.contains(&"restart_after");
         let stray = |key: &&str| match *key {
-            "nth" | "after" => self.on.is_none(),
+            "nth" | "since" | "after" => self.on.is_none(),
             "every" => self.on.is_some() || self.rate.is_some(),
             "rate" => self.on.is_some(),
             "permanent" => momentary,
@@ -263,6 +263,7 @@ impl Keys {
                 landmark,
                 nth: self.nth.unwrap_or(1).max(1),
                 after: self.after.unwrap_or(Duration::ZERO),
+                since: self.since.unwrap_or(Duration::ZERO),
             }),
             _ => Err("a fault needs either `at` (a time) or `on` (a protocol event)".into()),
         }
@@ -277,6 +278,10 @@ impl TryFrom<Keys> for FaultSpec {
             return Err(format!("`{key}` does not apply to this {} fault", keys.name()));
         }
         let (fault, when) = (keys.fault()?, keys.when()?);
+        let has_source = fault.targets().iter().any(|it| matches!(it, Target::Source(_)));
+        if has_source && keys.on.is_none() {
+            return Err("`source` is the node that has an event, so the fault needs `on`".into());
+        }
         if keys.every.is_some_and(|every| every.min.is_zero()) {
             return Err("`every` must be greater than 0".into());
         }

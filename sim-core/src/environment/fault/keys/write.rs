@@ -10,7 +10,8 @@ impl From<FaultSpec> for Keys {
         let mut keys = Self::of(spec.fault.kind());
         match spec.when {
             When::At(at) => keys.at = Some(at),
-            When::On { landmark, nth, after } => {
+            When::On { landmark, nth, after, since } => {
+                keys.since = (!since.is_zero()).then_some(since);
                 (keys.on, keys.nth, keys.after) = (Some(landmark), Some(nth), Some(after));
             }
         }

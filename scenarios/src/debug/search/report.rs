@@ -1,0 +1,107 @@
+//! What a search has tried and found, and its verdict. Each of its clients tells this one report in its own words.
+
+use sim_core::outcome::Verdict;
+
+use super::cases::Case;
+use super::replay::Replayed;
+use super::{Finding, Search, Tally};
+use crate::base::status::Status;
+
+pub(crate) struct Report {
+    pub(crate) replayed: Replayed,
+    pub(crate) tally: Tally,
+    pub(crate) finding: Option<Finding>,
+    /// Where two runs of one seed differ first.
+    pub(crate) difference: Option<String>,
+    /// The first case whose run was cancelled.
+    pub(crate) cancelled: Option<Case>,
+    pub(crate) is_interrupted: bool,
+    /// Why a search without a failure is no pass.
+    pub(crate) gaps: Vec<String>,
+}
+
+impl Report {
+    pub(crate) fn status(&self) -> Status {
+        let failing = self.replayed.failing.iter().filter(|saved| !saved.is_known);
+        let verdicts = (failing.map(|saved| saved.outcome.verdict))
+            .chain(self.finding.as_ref().map(|finding| finding.run.outcome.verdict))
+            .chain(self.difference.as_ref().map(|_| Verdict::Nondeterministic));
+        match verdicts.map(Status::of_verdict).max() {
+            Some(failure) => failure,
+            None if self.is_interrupted => Status::Interrupted,
+            None if self.gaps.is_empty() => Status::Pass,
+            None => Status::Undecided,
+        }
+    }
+}
+
+/// The sentence about the runs of a search that reached a limit.
+pub fn undecided(undecided: u64, runs: u64) -> String {
+    format!(
+        "{undecided} of {runs} runs were undecided: they had too many events, or too many open operations"
+    )
+}
+
+impl Search<'_> {
+    pub(super) fn gaps(
+        &self,
+        Report { tally, replayed, is_interrupted, .. }: &Report,
+    ) -> Vec<String> {
+        let (runs, is_time_up) = (tally.runs, self.watch.is_time_up() && !tally.is_spent());
+        let (is_test, missing) = (self.request.test.is_some(), self.missing_kinds(tally));
+        let known = tally.known.values().chain(tally.skipped.values()).sum::<u64>();
+        let [succeeded, made] = tally.calm_operations;
+
+        let mut gaps = Vec::new();
+        if *is_interrupted {
+            gaps.push(format!("it was interrupted after {runs} runs"));
+        } else if is_time_up && (runs == 0 || !missing.is_empty()) {
+            let rest = if runs == 0 {
+                String::new()
+            } else {
+                format!(", before it had tried {}", missing.join(", "))
+            };
+            gaps.push(format!("--max-time ended it after {runs} runs{rest}"));
+        } else if runs == 0 && replayed.count == 0 {
+            gaps.push("it made no run".to_owned());
+        }
+        if runs == 0 {
+            return gaps;
+        }
+
+        if is_test && known == runs {
+            gaps.push("no run was without a known failure".to_owned());
+        }
+        if is_test && tally.undecided * 2 > runs {
+            gaps.push(undecided(tally.undecided, runs));
+        }
+        if !is_test && tally.within_model == 0 {
+            gaps.push(format!("none of {runs} runs was within the fault model"));
+        }
+        if !self.has_own_processes() {
+            return gaps;
+        }
+
+        let is_calm = self.request.test.as_ref().is_some_and(|test| test.kinds == Some(&[]))
+            && !self.swarm.has_written_faults();
+        if !is_calm && tally.reached().values().all(|runs| *runs == 0) {
+            gaps.push(format!("no fault reached the programs in {runs} runs; make more"));
+        }
+        if succeeded * 2 < made {
+            gaps.push(format!(
+                "without any fault, only {succeeded} of {made} operations succeeded; if the cluster was not ready, raise `start_up`"
+            ));
+        }
+        for goal in tally.evidence.goals.values().filter(|goal| !goal.is_reached) {
+            gaps.push(format!("in {runs} runs, {}", goal.if_missed));
+        }
+        gaps
+    }
+
+    /// The main kinds of fault that it draws, and that no run has had yet.
+    pub(super) fn missing_kinds(&self, tally: &Tally) -> Vec<&'static str> {
+        let mut kinds = self.swarm.main_kinds();
+        kinds.retain(|kind| !tally.tried.contains(kind));
+        kinds
+    }
+}
