@@ -208,3 +208,19 @@ fn a_suite_of_pytest_fails_only_where_a_write_is_lost() {
         interrupted_at(&desk, "test cluster.toml vars.appendonly=no", "its logs are in");
     assert!(code == Some(10) && said.contains("an acknowledged write is lost"), "{said}");
 }
+
+#[test]
+fn a_node_that_becomes_steady_on_a_stalled_disk_has_recovered() {
+    let text = "fault = [
+          { kind = 'disk-full', target = 'db', at = '100ms', for = '200ms' },
+          { kind = 'disk-stall', target = 'db', at = '600ms', for = '3s' },
+          { kind = 'crash', target = 'db', at = '2s', restart_after = '2s' },
+        ]
+        [[machine]]
+        name = 'db'
+        command = '/bin/sh run.sh'";
+    let script =
+        "sleep 0.2; echo a >>file || exit 1\nsleep 0.3; echo b >>file; sync; exec sleep 9999\n";
+    let desk = desk_of_script("search-steady", text, script);
+    desk.says("test cluster.toml --seeds 0..1 search.faults=[]", 0, "restarts after errors: 1");
+}

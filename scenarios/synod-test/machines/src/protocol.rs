@@ -164,8 +164,7 @@ impl Hosted {
 
     /// Hands the effects of the tasks to the kernel. Returns when TCP has something to do again.
     fn flush(&mut self, ctx: &mut Context<'_, Self>) -> Option<Time> {
-        // The kernel's barrier would make up for a missing sync.
-        ctx.wait_for(DiskMark::PAST_DISK);
+        pass_the_disk(ctx);
         self.flush_disk(ctx);
 
         let machine = self.machine.clone();
@@ -305,6 +304,12 @@ fn makes_operations(client: NodeId) -> bool {
     client.index() < system.nodes.len() + system.client_count()
 }
 
+/// Lets what a handler sends and notes wait for no write. The kernel's barrier would make up for a missing sync, and a
+/// crash would drop the notes that it holds, on which the checks depend.
+fn pass_the_disk(ctx: &mut Context<'_, Hosted>) {
+    ctx.wait_for(DiskMark::PAST_DISK);
+}
+
 impl Protocol for Hosted {
     const NAME: &'static str = "closures";
     const SUMMARY: &'static str = "the async code of a test";
@@ -411,6 +416,7 @@ impl Protocol for Hosted {
     }
 
     fn on_machine(&mut self, event: MachineEvent, ctx: &mut Context<'_, Self>) {
+        pass_the_disk(ctx);
         match event {
             MachineEvent::Ready if self.kills == 0 => self.start_process(ctx),
             MachineEvent::Begins(fault) => self.set_fault(fault, true, ctx),
@@ -425,6 +431,7 @@ impl Protocol for Hosted {
     }
 
     fn on_request(&mut self, request: OpId, asked: Asked, ctx: &mut Context<'_, Self>) {
+        pass_the_disk(ctx);
         if !makes_operations(ctx.me()) || self.machine.system().run().has_failed {
             return ctx.answer(request, Note::Ended);
         }
@@ -433,6 +440,7 @@ impl Protocol for Hosted {
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, ctx: &mut Context<'_, Self>) {
+        pass_the_disk(ctx);
         if matches!(packet, Packet::Kill) {
             return self.kill_job(ctx);
         }
@@ -448,6 +456,7 @@ impl Protocol for Hosted {
     }
 
     fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_, Self>) {
+        pass_the_disk(ctx);
         match timer {
             Timer::Wake => {
                 self.due = None;
@@ -476,6 +485,7 @@ impl Protocol for Hosted {
     }
 
     fn on_durable(&mut self, mark: DiskMark, ctx: &mut Context<'_, Self>) {
+        pass_the_disk(ctx);
         let mut waiting = self.machine.lock().disk.set_durable(mark);
         if std::mem::take(&mut self.machine.lock().disk.has_event) {
             self.announce(DISK.reached(), ctx);
