@@ -81,12 +81,17 @@ fn reference(role: Role<'_>, value: &str) -> Option<String> {
 /// A word of a command with placeholders for the secrets in it. `before` is the word before it in a list.
 pub(crate) fn without_secrets(before: &str, text: &str) -> String {
     static SETTING: LazyLock<Regex> = LazyLock::new(|| {
-        let value = r#"(?:"([^"]*)"|'([^']*)'|([^\s"'-][^\s"']*))"#;
-        Regex::new(&format!(r#"(?:^|[\s"'])(-[\w.-]+(?:=|\s+)|[A-Z][A-Z_0-9]*=){value}"#))
+        // Quotes within quotes have a backslash, and a sign of the shell may follow a value.
+        let quoted = r#"\\"([^"]*)\\"|"([^"]*)"|'([^']*)'"#;
+        let bare = r#"([^\s"'-][^\s"']*[^\s"';&|)\\])"#;
+        let name = r"-[\w.-]+(?:=|\s+)|\w[\w.-]*=";
+        Regex::new(&format!(r"(?:^|[^\w.-])({name})(?:{quoted}|{bare})"))
             .expect("the pattern is valid")
     });
     let placeholder = |name: &str, value: &str| {
+        // In a script, `key=` mostly names how to sort or what to look up.
         let is_secret = secrets::is_secret(name, value)
+            && name != "key="
             && !value.contains("{{")
             && !value.contains('$')
             && !Path::new(value).exists();
@@ -101,12 +106,16 @@ pub(crate) fn without_secrets(before: &str, text: &str) -> String {
         return whole;
     }
 
-    let (mut changed, mut done) = (String::new(), 0);
-    for setting in SETTING.captures_iter(text) {
+    let (mut changed, mut done, mut next) = (String::new(), 0, 0);
+    while let Some(setting) = SETTING.captures_at(text, next) {
+        let name = setting.get(1).expect("a setting has a name");
         let value = setting.iter().skip(2).flatten().next().expect("one form has matched");
-        if let Some(new) = placeholder(&setting[1], value.as_str()) {
+        if let Some(new) = placeholder(name.as_str(), value.as_str()) {
             changed.extend([&text[done..value.start()], &new]);
-            done = value.end();
+            (done, next) = (value.end(), value.end());
+        } else {
+            // Any other value may have settings of its own, as the script after `sh -c` has.
+            next = name.end() - 1;
         }
     }
     in_address(&(changed + &text[done..]))
@@ -138,7 +147,8 @@ fn survives_as_number(written: &str) -> bool {
 fn with_placeholders(path: &[String], before: &str, text: &str) -> Option<String> {
     let hidden = match role(path)? {
         Role::Command => without_secrets(before, text),
-        Role::Named(_) => in_address(text),
+        Role::Named(_) if path.iter().any(|key| key == "files") => in_address(text),
+        Role::Named(_) => without_secrets("", text),
         Role::Assignment | Role::Text => return None,
     };
     (hidden != text).then_some(hidden)
@@ -326,7 +336,9 @@ mod tests {
         let read = "vars.v = \"3.10\"\nrate = 1.50\n[job]\nfiles.'tls.key' = {\n\nfrom_env=\"TLS_KEY\"}\ncommand = ['a', \"1.0\", 2]\n";
         assert_eq!(file(text.to_owned()), read);
         assert!(read.parse::<toml::Table>().is_ok());
-        assert!(!file("env.BARE_TOKEN = made-up\n".to_owned()).contains("made-up"));
+        for line in ["env.BARE_TOKEN = made-up", "env.OPTIONS = '-Xss1m -Ddb.token=made-up'"] {
+            assert!(!file(line.to_owned()).contains("made-up"), "{line}");
+        }
     }
 
     #[test]
@@ -336,6 +348,14 @@ mod tests {
             ("'''\nx\n --b-key=\"made up\"'''", "x\n --b-key=\"{{env.B_KEY}}\""),
             ("['x', '--c-key', 'made up']", "{{env.C_KEY}}"),
             ("['sh', '-c', 'D_KEY=made-up x']", "D_KEY={{env.D_KEY}} x"),
+            (r#""sh -c 'x --e-key=made-up'""#, "sh -c 'x --e-key={{env.E_KEY}}'"),
+            (r#"'sh -c "a;F_KEY=made-up; x"'"#, r#"sh -c "a;F_KEY={{env.F_KEY}}; x""#),
+            (r#"'sh -c "x --g-key \"made up\""'"#, r#"sh -c "x --g-key \"{{env.G_KEY}}\"""#),
+            ("'env -i H_KEY=made-up x'", "env -i H_KEY={{env.H_KEY}} x"),
+            ("'x --set=db.i_key=made-up'", "x --set=db.i_key={{env.DB_I_KEY}}"),
+            (r#"'x -d "host=db j_pass=made-up"'"#, r#"x -d "host=db j_pass={{env.J_PASS}}""#),
+            ("'x db/?a=1&k_token=made-up'", "x db/?a=1&k_token={{env.K_TOKEN}}"),
+            ("'x -c max(a,key=abs_of)'", "x -c max(a,key=abs_of)"),
             ("'x pg://app:made-up@db/a'", "x pg://app:{{env.PASSWORD}}@db/a"),
             (
                 "'x --auth trust --key {{key}} --key-file abcd'",

@@ -187,14 +187,14 @@ fn no_secret_reaches_an_output() {
 #[test]
 fn a_secret_in_a_command_reaches_only_its_program() {
     let desk = Desk::new("secret_in_command");
-    let text = "never = ['got --password=made-up-word$']\n[[machine]]\nname = 'db'\ncommand = '/bin/echo got --password=made-up-word'\n";
+    let text = "never = ['got --password=made-up-word$']\n[[machine]]\nname = 'db'\ncommand = '/bin/sh -c \"echo got --password=made-up-word\"'\n";
     desk.put("cluster.toml", text.replace("made-up-word$", "m.de-up-w.rd$"));
     let said = desk.says("test cluster.toml", 10, "got --password=***");
     assert!(!format!("{said:?}").contains("made-up"));
     desk.says("sweep cluster.toml seeds=1 -o kept", 10, "");
     assert_eq!(files_with(&desk.path(""), "made-up"), ["cluster.toml"]);
 
-    desk.put("cluster.toml", text.replace("=made-up-word'", "={{ env.NEVER_SET }}'"));
+    desk.put("cluster.toml", text.replace("=made-up-word\"", "={{ env.NEVER_SET }}\""));
     desk.says("test cluster.toml", 3, "the environment lacks NEVER_SET");
 }
 
