@@ -1,5 +1,6 @@
 //! What runs the tasks of one process.
 
+use std::any::Any;
 use std::io;
 use std::time::Duration;
 
@@ -94,6 +95,8 @@ pub(crate) struct Tracer {
     /// The same from a start that runs share.
     pub(crate) boot_warm: Launch,
     pub(crate) kill_all: fn(),
+    /// Makes the stops of programs cheap, until its result is dropped.
+    pub(crate) share_traps: fn() -> Box<dyn Any>,
 }
 
 const TRACER: Option<Tracer> = cfg_select! {
@@ -140,4 +143,11 @@ pub fn kill_programs() {
     if let Some(tracer) = TRACER {
         (tracer.kill_all)();
     }
+}
+
+/// Makes a run whose nodes are all programs. That is faster, but no code of a user may run meanwhile, since a process that
+/// it starts would crash.
+pub(crate) fn without_closures<T>(run: impl FnOnce() -> T) -> T {
+    let _traps = TRACER.map(|tracer| (tracer.share_traps)());
+    run()
 }

@@ -42,7 +42,7 @@ pub use self::os::{
 pub use self::processes::{Executable, Processes, RealProcess, Relatives, Segment, Signal};
 pub use self::real::{Futex, data_from, memory_file};
 #[cfg(target_arch = "x86_64")]
-pub use self::tracer::{Frozen, Traced};
+pub use self::tracer::{Frozen, Traced, own_traps::OwnTraps};
 pub use self::trap::can_trap;
 pub use self::turns::{Turn, abandon_thread};
 

@@ -32,6 +32,11 @@ thread_local! {
 /// It must live until the next call.
 pub(crate) unsafe fn describe_thread(text: Option<&str>) {
     WHEREABOUTS.set(text.map(ptr::from_ref));
+    install();
+}
+
+/// Installs the handler of the fatal signals, once.
+pub(crate) fn install() {
     EARLIER.get_or_init(|| {
         // SAFETY: the handler has the type that `SA_SIGINFO` asks for.
         FATAL.map(|(signal, _)| unsafe {
@@ -47,6 +52,14 @@ pub(crate) unsafe fn describe_thread(text: Option<&str>) {
 /// Asks the earlier handler, which may recover. That of std aborts for a stack overflow, and otherwise removes itself, so
 /// that the faulty instruction ends the program. All tests share the memory that may be damaged, so none could go on.
 unsafe extern "C" fn on_fatal(signal: c_int, info: Pointer, context: Pointer) {
+    #[cfg(target_arch = "x86_64")]
+    // SAFETY: these are the arguments of its handler.
+    if signal == SIGSEGV
+        && unsafe { crate::tracer::own_traps::execute(info.cast(), context.cast()) }
+    {
+        return;
+    }
+
     let place = FATAL.iter().position(|(fatal, _)| *fatal == signal);
     let Some((place, earlier)) = place.zip(EARLIER.get()) else { return };
     PENDING.set(Some(FATAL[place].1));

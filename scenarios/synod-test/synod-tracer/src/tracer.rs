@@ -39,6 +39,7 @@ mod segments;
 mod robust;
 mod inheritance;
 mod instructions;
+pub(crate) mod own_traps;
 mod pages;
 mod spinning;
 mod signals;

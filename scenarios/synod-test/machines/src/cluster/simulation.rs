@@ -273,7 +273,7 @@ impl Machines {
             Ok(system) => system,
             Err(reason) => return (Outcome::panicked(seed, reason), T::default(), None),
         };
-        let (mut outcome, more) = system.enter(|| run(&*self.inner));
+        let (mut outcome, more) = system.enter(|| runtime::without_closures(|| run(&*self.inner)));
         self.amend(&mut outcome, &system);
 
         lock(&self.files_read).extend(files_of(&system, RealFiles::inputs));

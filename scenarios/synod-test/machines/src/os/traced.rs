@@ -10,7 +10,7 @@ use std::time::Duration;
 use std::{env, io};
 
 use synod_tracer::libc::{AT_FDCWD, O_RDONLY, O_WRONLY, SIGKILL, SIGTERM};
-use synod_tracer::{At, Frozen, Result, Signal, Traced};
+use synod_tracer::{At, Frozen, OwnTraps, Result, Signal, Traced};
 
 use super::console::Console;
 use super::descriptors::Kind;
@@ -26,8 +26,13 @@ use crate::program::{HOME, Program};
 use crate::runtime::{Input, Runtime, Tracer, Victim};
 use crate::supervisor::Cause;
 
-pub(crate) const TRACER: Tracer =
-    Tracer { check, boot, boot_warm: super::warm::boot, kill_all: Traced::kill_all };
+pub(crate) const TRACER: Tracer = Tracer {
+    check,
+    boot,
+    boot_warm: super::warm::boot,
+    kill_all: Traced::kill_all,
+    share_traps: || Box::new(OwnTraps::begin()),
+};
 
 const HOSTS: &str = "/etc/hosts";
 

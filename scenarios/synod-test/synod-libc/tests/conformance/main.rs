@@ -34,6 +34,7 @@ mod files;
 mod glibc;
 mod machine;
 mod mappings;
+mod own_traps;
 mod sockets;
 mod threads;
 mod waiting;

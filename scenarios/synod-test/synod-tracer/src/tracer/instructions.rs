@@ -9,9 +9,9 @@ use std::time::Duration;
 use super::lock;
 use super::thread::Thread;
 
-const RDTSC: [u8; 2] = [0x0f, 0x31];
-const RDTSCP: [u8; 3] = [0x0f, 0x01, 0xf9];
-const CPUID: [u8; 2] = [0x0f, 0xa2];
+pub(super) const RDTSC: [u8; 2] = [0x0f, 0x31];
+pub(super) const RDTSCP: [u8; 3] = [0x0f, 0x01, 0xf9];
+pub(super) const CPUID: [u8; 2] = [0x0f, 0xa2];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Emulated {

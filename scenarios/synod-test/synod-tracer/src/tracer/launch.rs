@@ -26,7 +26,7 @@ pub(super) const TICK_TIME: Duration = Duration::from_millis(4);
 
 const WORD: usize = size_of::<usize>();
 
-const ARCH_SET_CPUID: usize = 0x1012;
+pub(super) const ARCH_SET_CPUID: usize = 0x1012;
 
 /// The code segment of a 64-bit program.
 const USER_CS: u64 = 0x33;
