@@ -168,7 +168,7 @@ fn task(
 /// Replays the kept cases of a file, searches, and keeps what fails. It runs on the threads of the caller's pool.
 pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searched, Error> {
     let (mut task, kinds) = task(scenario, options)?;
-    let mut budget = Budget::of_test(task.runs);
+    let mut budget = Budget::of_file(task.runs);
     if options.is_quick && options.seeds.is_none() {
         (budget.work, budget.cases) = (budget.work / 10, budget.cases.div_ceil(10));
     }

@@ -22,6 +22,7 @@ const PARTITION: &str = Kind::Partition.name();
 const ONE_WAY: &str = Kind::OneWay.name();
 const PAUSE: &str = Kind::Pause.name();
 const LOSS: &str = Kind::Loss.name();
+const DELAY: &str = Kind::Delay.name();
 const CLOCK_STEP: &str = Kind::ClockStep.name();
 const DISK_STALL: &str = Kind::DiskStall.name();
 const DISK_SLOW: &str = Kind::DiskSlow.name();
@@ -39,12 +40,15 @@ pub(crate) const MAIN_KINDS: [(&str, usize); 11] = [
     (PAUSE, 2),
     (CLOCK_STEP, 2),
     (DISK_STALL, 3),
-    (DISK_FULL, 1),
+    (DISK_FULL, 2),
     (DISK_FAIL, 1),
 ];
 
 /// So many first storms share the main kinds among them.
 pub(super) const TOURS: usize = 2;
+
+/// Nobody knows at which of its steps a node is most vulnerable, so it is hit at several.
+const BLOWS_OF_A_CATCH_UP: usize = 3;
 
 /// The faults of a storm, and the stretch of load for each of its episodes.
 pub(super) struct Storm {
@@ -68,6 +72,8 @@ struct Episode<'a> {
     faults: Vec<Json>,
     start: Duration,
     cue: Cue,
+    /// The time from its cue to its first fault.
+    lag: Duration,
     /// When its last fault ends, from its cue.
     length: Duration,
     need: Need,
@@ -89,7 +95,7 @@ impl Stage<'_> {
         let kinds = self.main_kinds().into_iter().skip(number).step_by(TOURS);
         let kinds = Vec::from_iter(kinds.map(|(name, _)| Some(name)));
         let kinds = if kinds.is_empty() { vec![None] } else { dice.some(&kinds, kinds.len()) };
-        self.in_turn(&kinds, false, dice)
+        self.in_turn(&kinds, None, dice)
     }
 
     /// A storm with so many episodes. As in swarm testing, it has only a few kinds, and each of them often.
@@ -104,7 +110,9 @@ impl Stage<'_> {
         let few = dice.pick(&[2, 3, 4, 8]);
         let chosen = dice.some(&weighted, few);
         let kinds = Vec::from_iter((0..count).map(|_| dice.some(&chosen, 1).pop()));
-        let mut storm = self.in_turn(&kinds, true, dice);
+        let has_slow_links = self.nodes > 1 && self.allows(Kind::Delay) && dice.one_in(3);
+        let hop = dice.around(part(self.timeout, if has_slow_links { 30 } else { 1_000 }));
+        let mut storm = self.in_turn(&kinds, Some(hop), dice);
 
         let (start, end) =
             (self.window[0], storm.episodes.last().map_or(self.window[0], |it| it.end));
@@ -122,6 +130,13 @@ impl Stage<'_> {
             let slow = json!({ "kind": DISK_SLOW, "target": "all", "factor": factor, "at": start, "for": lasts });
             storm.faults.push(slow);
         }
+        // Slow links widen each moment between two messages.
+        if has_slow_links {
+            let nodes = Vec::from_iter((0..self.nodes).map(|node| NodeId(node).to_string()));
+            let (add, lasts) = (time(hop), time(end.saturating_sub(start)));
+            let slow = json!({ "kind": DELAY, "from": nodes, "to": nodes, "add": add, "at": start, "for": lasts });
+            storm.faults.push(slow);
+        }
         storm
     }
 
@@ -133,20 +148,35 @@ impl Stage<'_> {
     }
 
     /// An episode for each of these kinds, as far as the window has room. `None` is one without a fault.
-    fn in_turn(&self, kinds: &[Option<&'static str>], is_aimed: bool, dice: &mut Dice) -> Storm {
+    /// They wait for events if `hop` is given, which is about the time of a message.
+    fn in_turn(
+        &self,
+        kinds: &[Option<&'static str>],
+        hop: Option<Duration>,
+        dice: &mut Dice,
+    ) -> Storm {
+        let is_aimed = hop.is_some();
         let mut storm = Storm { faults: Vec::new(), episodes: Vec::new() };
         // The cluster first gets something to lose.
         let mut start = self.window[0];
         // In some storms the first node is always spared, so that one leader lives through all of it.
         let others_in_four = dice.pick(&[1, 1, 1, 4]);
         let mut lead = part(self.timeout, 4).min(part(self.window[1], 4));
-        for kind in kinds {
+        for (place, kind) in kinds.iter().enumerate() {
             // A tour goes on past a short load, since it has to cover its kinds.
             if is_aimed && start > self.window[0] + self.window[1] {
                 break;
             }
             let mut episode = Episode::new(self, start + lead, dice);
-            if let Some(kind) = kind {
+            if let Some(hop) = hop {
+                episode.wait_for_broadcast(hop);
+            }
+            // The next election rescues a node that was left behind, so only the last episode can show that.
+            let is_last = is_aimed && place + 1 == kinds.len();
+            if is_last && episode.can_fall_behind() && episode.dice.one_in(2) {
+                let how = episode.dice.pick(&[KILL, PARTITION]);
+                episode.fall_behind(how);
+            } else if let Some(kind) = kind {
                 episode.draw(kind, is_aimed, others_in_four);
             }
             let Episode { faults, length, need, .. } = episode;
@@ -218,6 +248,7 @@ impl<'a> Episode<'a> {
             faults: Vec::new(),
             start,
             cue,
+            lag: Duration::ZERO,
             length: Duration::ZERO,
             need: Need::Any,
         }
@@ -226,16 +257,12 @@ impl<'a> Episode<'a> {
     /// Draws an episode that has a fault of this kind. So many in four are about another node than that of their cue.
     fn draw(&mut self, kind: &'static str, is_aimed: bool, others_in_four: u64) {
         let has_files = is_aimed && self.stage.disk_events > 0;
-        if is_aimed && self.stage.has_broadcasts && !self.dice.one_in(8) {
-            self.cue = Cue::Event(Event::Broadcast, 1);
-        }
-
         let is_spared = others_in_four == 4;
         let role = if self.dice.below(4) < others_in_four { self.other_role() } else { 0 };
         match kind {
             CRASH | KILL | PARTITION | PAUSE
-                if has_files
-                    && self.stage.nodes > 1
+                if is_aimed
+                    && self.can_fall_behind()
                     && self.dice.below(4) < 1 + u64::from(is_spared) * 2 =>
             {
                 self.fall_behind(kind);
@@ -267,7 +294,16 @@ impl<'a> Episode<'a> {
         }
     }
 
+    /// Its faults may come a few hops later, when the answers or the next messages are on their way.
+    fn wait_for_broadcast(&mut self, hop: Duration) {
+        if self.stage.has_broadcasts && !self.dice.one_in(8) {
+            self.cue = Cue::Event(Event::Broadcast, 1);
+            self.lag = if self.dice.one_in(2) { self.dice.within(hop * 4) } else { Duration::ZERO };
+        }
+    }
+
     fn wait_for_disk(&mut self) {
+        self.lag = Duration::ZERO;
         let rare = Event::RareWrite;
         let event = self.dice.pick(&[rare, rare, rare, rare, Event::Prepared, Event::Marked]);
         let reach = self.dice.pick(&[3, 10]);
@@ -310,6 +346,7 @@ impl<'a> Episode<'a> {
             fault[key] = time(lasts);
         }
 
+        let after = self.lag + after;
         let after = if after.is_zero() { after } else { rounded(after) };
         match self.cue {
             Cue::Time(_) => fault["at"] = json!(rounded(self.start) + after),
@@ -385,7 +422,11 @@ impl<'a> Episode<'a> {
         self.add(CLOCK_STEP, [Duration::ZERO, lasts], keys);
     }
 
-    /// A node misses many writes, and is hit while it catches up.
+    fn can_fall_behind(&self) -> bool {
+        self.stage.nodes > 1 && self.stage.disk_events > 0
+    }
+
+    /// A node misses some writes, and is hit while it catches up.
     fn fall_behind(&mut self, kind: &str) {
         let role = self.other_role();
         let (node, lasts) = (self.node(role), self.span(&[80]));
@@ -397,9 +438,20 @@ impl<'a> Episode<'a> {
         self.add(kind, [Duration::ZERO, lasts], keys);
         self.need = Need::Writes(lasts);
 
+        // The load has ended by then, so the disk events are its own. Those of its boot come first.
         let mut next = Episode::new(self.stage, self.start + lasts, self.dice);
-        next.wait_for_disk();
-        next.blow(None, 0, Duration::ZERO);
+        let (event, reach) = next.dice.pick(&[
+            (Event::RareWrite, 4),
+            (Event::Prepared, 8),
+            (Event::Prepared, 8),
+            (Event::Marked, 20),
+        ]);
+        let mut nth = 0;
+        for _ in 0..BLOWS_OF_A_CATCH_UP {
+            nth += 1 + next.dice.below(reach);
+            next.cue = Cue::Event(event, nth);
+            next.blow(None, 0, Duration::ZERO);
+        }
         self.faults.append(&mut next.faults);
         self.length = self.length + part(self.stage.timeout, 4);
     }
@@ -444,7 +496,14 @@ impl<'a> Episode<'a> {
         let restart = [lasts + self.span(&[2, 20]), self.span(&[5])];
         self.need = Need::Writes(restart[0]);
         let how = if self.stage.draws(CRASH) && self.dice.one_in(2) { CRASH } else { KILL };
-        self.force(how, restart, target);
+        self.force(how, restart, target.clone());
+
+        // What a recovery has left in the files shows at the next one.
+        if self.dice.one_in(2) {
+            let again = restart[0] + restart[1] + self.span(&[20, 80]);
+            self.need = Need::Writes(again);
+            self.force(how, [again, restart[1]], target);
+        }
     }
 
     fn other(&mut self, name: &str, role: u32) {

@@ -9,6 +9,9 @@ use sim_core::workload::GivenOperation;
 
 use super::dice::{Dice, part};
 
+/// A write is read back at up to so many hosts.
+const READS_OF_A_WRITE: usize = 2;
+
 /// The time of an episode, with the rest after it.
 pub(super) struct Stretch {
     pub(super) start: Duration,
@@ -33,8 +36,8 @@ enum Pattern {
     Writes,
     /// Half of the clients only read, so each host is read from while writes hang.
     Readers,
-    /// Reads at all hosts, and writes at one.
-    OneWriter,
+    /// A client writes, and at once reads that key at the other hosts. The shortest staleness then shows.
+    ReadBack,
     /// All clients ask one host at once, several times.
     Bursts,
 }
@@ -59,19 +62,24 @@ impl Clients {
             let (span, count) = (end.saturating_sub(start), size / 2 + dice.below(size));
             let pattern = match need {
                 _ if dice.one_in(6) => Pattern::Bursts,
-                Need::Any => dice.pick(&[Pattern::Mixed, Pattern::Mixed, Pattern::Readers]),
+                Need::Any => dice.pick(&[Pattern::Mixed, Pattern::Mixed, Pattern::ReadBack]),
                 Need::Reads => dice.pick(&[
                     Pattern::Mixed,
                     Pattern::Readers,
-                    Pattern::Readers,
-                    Pattern::OneWriter,
+                    Pattern::ReadBack,
+                    Pattern::ReadBack,
                 ]),
                 Need::Writes(_) => Pattern::Writes,
             };
             // In an idle gap all logs stay alike, so that any node can be elected.
             let gap = if dice.one_in(3) { part(span, 4) } else { Duration::ZERO };
             operations.extend(match need {
-                Need::Writes(within) => self.stretch(pattern, [start, within], count + size, dice),
+                // A node that has missed little catches up in another way than one that has missed much.
+                Need::Writes(within) => {
+                    let count = dice.pick(&[count.div_ceil(3), count + size]);
+                    self.stretch(pattern, [start, within], count, dice)
+                }
+                _ if pattern == Pattern::ReadBack => self.read_backs([start, span], count, dice),
                 _ => self.stretch(pattern, [start + gap, span.saturating_sub(gap)], count, dice),
             });
         }
@@ -113,22 +121,63 @@ impl Clients {
             let action = match pattern {
                 Pattern::Mixed | Pattern::Bursts => "request",
                 Pattern::Readers if client >= self.count.div_ceil(2) => "read",
-                Pattern::OneWriter if client != chosen => "read",
                 _ => "write",
             };
-            operations.push(GivenOperation {
-                at: Duration::from_micros(at.as_nanos() / 100_000 * 100),
-                client: Some(client),
-                node: host,
-                action: action.to_owned(),
-                value: Some(seed as i64),
-                ..GivenOperation::default()
-            });
+            operations.push(operation(at, client, host, action, seed));
+        }
+        operations
+    }
+
+    /// The first write comes at the start, so that the episode's faults meet it on its way.
+    fn read_backs(
+        &self,
+        [start, span]: [Duration; 2],
+        count: u64,
+        dice: &mut Dice,
+    ) -> Vec<GivenOperation> {
+        // Writes at a single host leave the logs alike while that one is cut off.
+        let only_writer = if dice.one_in(4) { None } else { dice.some(&self.hosts, 1).pop() };
+        let (mut operations, mut at) = (Vec::new(), start);
+        let mut client = dice.below(self.count.into()) as u32;
+        while (operations.len() as u64) < count {
+            let writer = only_writer.or(dice.some(&self.hosts, 1).pop());
+            let seed = dice.below(1 << 20);
+            operations.push(operation(at, client, writer, "write", seed));
+
+            let mut readers = Vec::from_iter(self.hosts.iter().map(|host| Some(*host)));
+            readers.retain(|host| *host != writer);
+            if readers.is_empty() {
+                readers.push(writer);
+            }
+            for reader in dice.some(&readers, READS_OF_A_WRITE) {
+                // A closure draws its host from the seed, and would ask the same again.
+                let seed = if reader.is_some() { seed } else { dice.below(1 << 20) };
+                operations.push(operation(at, client, reader, "read", seed));
+            }
+            (at, client) = (start + dice.within(span), (client + 1) % self.count);
         }
         operations
     }
 
     fn host_of(&self, client: u32) -> Option<NodeId> {
         Some(self.hosts[(client as usize).checked_rem(self.hosts.len())?])
+    }
+}
+
+/// A client makes its operations one after another, also those that have the same time.
+fn operation(
+    at: Duration,
+    client: u32,
+    host: Option<NodeId>,
+    action: &str,
+    seed: u64,
+) -> GivenOperation {
+    GivenOperation {
+        at: Duration::from_micros(at.as_nanos() / 100_000 * 100),
+        client: Some(client),
+        node: host,
+        action: action.to_owned(),
+        value: Some(seed as i64),
+        ..GivenOperation::default()
     }
 }

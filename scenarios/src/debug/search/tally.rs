@@ -19,6 +19,9 @@ use crate::load::point::Point;
 const WORK_OF_A_TEST: u64 = 180_000_000;
 pub(super) const CASES_OF_A_TEST: u64 = 256;
 
+/// The boots of real programs compute much, which counts as no work. So a file of machines has fewer cases.
+const CASES_OF_A_FILE: u64 = 128;
+
 /// The last part of a search of machines is for their first boot.
 const LATE_DIVISOR: u64 = 10;
 
@@ -41,6 +44,11 @@ impl Budget {
             Some(cases) => Self { cases, ..Self::ENDLESS },
             None => Self { work: WORK_OF_A_TEST, cases: CASES_OF_A_TEST, ..Self::ENDLESS },
         }
+    }
+
+    /// The same for a file of machines.
+    pub(crate) fn of_file(runs: Option<u64>) -> Self {
+        Self { cases: runs.unwrap_or(CASES_OF_A_FILE), ..Self::of_test(runs) }
     }
 }
 

@@ -152,7 +152,7 @@ pub(crate) const fn cost(events: u64, event_cost: u64) -> u64 {
 }
 
 /// The work of a system call of a program.
-pub(crate) const CALL: u64 = 60;
+pub(crate) const CALL: u64 = 30;
 
 /// The work of building a scenario and beginning its run.
 const SET_UP: u64 = 2_000;

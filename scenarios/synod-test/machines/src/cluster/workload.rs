@@ -1,5 +1,6 @@
 //! The operations that a client gets, and the answers that it may give.
 
+use std::cell::Cell;
 use std::fmt;
 
 use serde_json::{Map, Value as Json, json};
@@ -57,8 +58,10 @@ impl Client {
 
     /// A request of the load. In the calm phase no key is written, since that would hide the loss of its value.
     pub(super) fn draw(&self, op: &Op, is_calm: bool) -> Request {
-        let key = || op.below(self.key_count().into()) as u32;
-        let access = op.asked.access;
+        let (access, any_key) = (op.asked.access, || op.below(self.key_count().into()) as u32);
+        // A write and a read with the same seed begin with the same key.
+        let first_key = Cell::new((access != Access::Any).then(any_key));
+        let key = || first_key.take().unwrap_or_else(any_key);
         let reads = |one_in: u64| match access {
             Access::Any => !is_calm && op.below(one_in) == 0,
             _ => access == Access::Read,
@@ -69,6 +72,7 @@ impl Client {
             Workload::Register | Workload::Keys if self.cas == Some(true) && op.below(2) == 0 => {
                 Request::Swap(key(), 0, op.id())
             }
+            Workload::Register | Workload::Keys => Request::Write(key(), op.id()),
             Workload::Set if reads(READS_OF_A_SET) => Request::ReadAll,
             Workload::Queue if reads(READS_OF_A_QUEUE) => Request::Dequeue,
             Workload::Append if access == Access::Read => {
