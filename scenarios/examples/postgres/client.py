@@ -17,7 +17,12 @@ def perform(operation: dict[str, Any]) -> Any:
     host = operation["host"]
     if host not in connections or connections[host].closed:
         connections[host] = psycopg2.connect(
-            host=host, user="postgres", connect_timeout=2, tcp_user_timeout=2000, keepalives_idle=1
+            host=host,
+            user="postgres",
+            connect_timeout=2,
+            tcp_user_timeout=2000,
+            keepalives_idle=1,
+            keepalives_interval=1,
         )
 
     # Leaving this block commits, or rolls back after an error.

@@ -55,9 +55,9 @@ pub fn details(found: &Found, has_clients: bool) -> String {
     if has_clients {
         text += &format!("; operations: {succeeded} succeeded, {failed} failed, {hung} hung");
     }
-    let [reached, untried] = kinds(found).map(|kinds| list(kinds, found));
+    let [reached, others] = kinds(found).map(|kinds| list(kinds, found));
     text += &format!(
-        "; restarts after errors: {restarts}\nruns in which a fault reached the code: {reached}; not tried: {untried}"
+        "; restarts after errors: {restarts}\nruns in which a fault reached the code: {reached}; in no run: {others}"
     );
     if has_clients && calm_phases == 0 {
         text += "; no calm phase";

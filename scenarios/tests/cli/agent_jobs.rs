@@ -105,7 +105,7 @@ fn each_check_of_a_job_fails_a_bad_one() {
 
     let good = desk_of("good", "pays-with-key", &format!("most_calls = 8\n{TOOL}most_effects = 1"));
     let said = good.says("test job.toml --seeds 0..40", 0, "PASS");
-    assert!(said.out.contains("not tried: lie"), "{said:?}");
+    assert!(said.out.contains("in no run: lie"), "{said:?}");
 }
 
 #[test]

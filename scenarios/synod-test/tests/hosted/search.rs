@@ -199,7 +199,8 @@ fn only_the_last_runs_have_faults_during_the_start_up() {
         .sometimes("a restart", |seen: &[(bool, bool)]| seen.len() > 1)
         .runs(9)
         .run();
-    fails(late().runs(60).shrink_for(Duration::ZERO), &["Found in run 5", "`whole` is violated"]);
+    let text = fails(late().runs(60).shrink_for(Duration::ZERO), &["`whole` is violated"]);
+    assert!((55..=60).any(|run| text.contains(&format!("Found in run {run},"))), "{text}");
     if !is_whole_range() {
         return;
     }

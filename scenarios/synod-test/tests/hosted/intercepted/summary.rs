@@ -47,7 +47,7 @@ fn a_named_fault_without_an_effect_is_a_warning() {
     );
     assert!(
         passed.failed > 0
-            && passed.to_string().contains("the code: partition 2; not tried: crash, kill"),
+            && passed.to_string().contains("the code: partition 2; in no run: crash, kill"),
         "{passed}"
     );
 }
