@@ -51,6 +51,8 @@ fn a_search_that_ends_before_its_main_faults_is_undecided() {
     for command in ["test cluster.toml", "fuzz cluster.toml", "fuzz raft"] {
         desk.says(&format!("{command} --max-time 0s"), 20, "--max-time ended it after 0 runs");
     }
+    let calm = "test cluster.toml search.faults=[] search.runs=100000000 --max-time 5s";
+    desk.says(calm, 0, "--max-time ended the search after");
 }
 
 #[test]
@@ -111,6 +113,22 @@ fn a_test_command_passes_fails_or_cannot_tell() {
             code,
             words,
         );
+    }
+
+    let desk = desk_of_script("search-own-fails", &text, "exit 1\n");
+    desk.says("test cluster.toml --seeds 0..1 search.faults=[]", 10, "test_command");
+    assert_eq!(desk.text("results/cluster/failure/history.jsonl").matches("status 1").count(), 1);
+}
+
+#[test]
+fn faults_reach_the_server_beside_a_machine_that_has_ended() {
+    let once = "[[machine]]\nname = 'init'\ncount = 3\nonce = true\ncommand = '/bin/true'\n";
+    let client = "[client]\ncount = 1\nasks = 'db'\nworkload = 'own'\ncommands.run = '/bin/true'\n";
+    let desk = desk_of_script("search-bystanders", &format!("{IDLE}{once}{client}"), "");
+    for first in [0, 100, 200] {
+        let test =
+            format!("test cluster.toml search.faults=[\"kill\"] --seeds {first}..{}", first + 4);
+        desk.says(&test, 0, "reached the code: kill");
     }
 }
 

@@ -245,7 +245,9 @@ fn a_dequeue_without_an_answer_excuses_only_the_value_that_was_next() {
     let desk = desk_with("machines-dequeue", &CLUSTER.replace("register", "queue"));
     let sweep = "sweep cluster.toml --seeds 0..1 --verify=0%";
     desk.says(&format!("{sweep} vars.bug=drops"), 0, "PASS");
-    desk.says(&format!("{sweep} vars.bug=skips"), 10, "lacks 1 of the acknowledged writes");
+    for bug in ["skips", "loses", "loses client.ordered=false client.delivery=at-least-once"] {
+        desk.says(&format!("{sweep} vars.bug={bug}"), 10, "lacks 1 of the acknowledged writes");
+    }
 }
 
 #[test]

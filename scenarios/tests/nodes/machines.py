@@ -30,7 +30,7 @@ def apply(state: dict[str, Any], operation: Operation) -> Any:
         return state.get(operation["key"]) if "key" in operation else state.get("all", [])
     elif kind == "dequeue":
         state["dequeues"] = state.get("dequeues", 0) + 1
-        if state["dequeues"] == {"skips": 10, "drops": 15}.get(BUG):
+        if state["dequeues"] == {"skips": 10, "loses": 10, "drops": 15}.get(BUG):
             del state["all"][0]
         if state["dequeues"] == 15 and BUG in ("skips", "drops"):
             raise KeyError("no answer")

@@ -375,7 +375,12 @@ impl<'a> Base<'a> {
             .iter()
             .any(|mark| mark.name.contains("leader") || mark.name.contains("view"));
         let policy = Policy::of(entry);
+        let mut asked = simulation.programs().map(|it| it.asked()).unwrap_or_default();
+        if asked.len() == simulation.setup().nodes as usize {
+            asked.clear();
+        }
         Stage {
+            asked,
             contract: simulation.contract(),
             premises: simulation.premises(),
             nodes: simulation.setup().nodes,

@@ -160,7 +160,8 @@ impl Stage<'_> {
         // The cluster first gets something to lose.
         let mut start = self.window[0];
         // In some storms the first node is always spared, so that one leader lives through all of it.
-        let others_in_four = dice.pick(&[1, 1, 1, 4]);
+        let others_in_four =
+            if is_aimed || self.asked.is_empty() { dice.pick(&[1, 1, 1, 4]) } else { 0 };
         let mut lead = part(self.timeout, 4).min(part(self.window[1], 4));
         for (place, kind) in kinds.iter().enumerate() {
             // A tour goes on past a short load, since it has to cover its kinds.
@@ -168,6 +169,10 @@ impl Stage<'_> {
                 break;
             }
             let mut episode = Episode::new(self, start + lead, dice);
+            // A machine that nobody asks may have ended, so a tour hits the others.
+            if !self.asked.is_empty() && (!is_aimed || episode.dice.one_in(2)) {
+                episode.cue = Cue::Time(episode.dice.pick(&self.asked).0);
+            }
             if let Some(hop) = hop {
                 episode.wait_for_broadcast(hop);
             }

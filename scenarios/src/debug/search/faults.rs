@@ -3,6 +3,7 @@
 use serde_json::{Value as Json, json};
 use sim_core::adversary::Strategy;
 use sim_core::fault::FaultKind as Kind;
+use sim_core::id::NodeId;
 use sim_core::protocol::{Contract, Premises};
 use sim_core::time::Duration;
 
@@ -15,6 +16,8 @@ pub(super) struct Stage<'a> {
     pub(super) contract: Contract,
     pub(super) premises: Premises,
     pub(super) nodes: u32,
+    /// The machines that clients ask, unless those are all or none.
+    pub(super) asked: Vec<NodeId>,
     /// No drawn target stands for it.
     pub(super) controller: Option<String>,
     pub(super) messages: &'a [&'a str],

@@ -136,6 +136,8 @@ impl<'a> Search<'a> {
         });
         report.is_interrupted = self.watch.is_interrupted();
         report.gaps = self.gaps(&report);
+        let note = self.note_of_time(&report);
+        report.replayed.notes.extend(note);
         report
     }
 

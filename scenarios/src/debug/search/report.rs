@@ -43,11 +43,25 @@ pub fn undecided(undecided: u64, runs: u64) -> String {
 }
 
 impl Search<'_> {
+    fn is_ended_by_time(&self, tally: &Tally) -> bool {
+        self.watch.is_time_up() && self.goes_on(tally)
+    }
+
+    /// Says so if a test passes with only a part of its budget.
+    pub(super) fn note_of_time(&self, report: &Report) -> Option<String> {
+        let (runs, share) = (report.tally.runs, report.tally.progress());
+        let has_budget = self.request.test.is_some() && self.request.budget.cases != u64::MAX;
+        (has_budget && report.status() == Status::Pass && self.is_ended_by_time(&report.tally))
+            .then(|| {
+                format!("--max-time ended the search after {runs} runs, at {share} % of its budget")
+            })
+    }
+
     pub(super) fn gaps(
         &self,
         Report { tally, replayed, is_interrupted, .. }: &Report,
     ) -> Vec<String> {
-        let (runs, is_time_up) = (tally.runs, self.watch.is_time_up() && !tally.is_spent());
+        let (runs, is_time_up) = (tally.runs, self.is_ended_by_time(tally));
         let (is_test, missing) = (self.request.test.is_some(), self.missing_kinds(tally));
         let known = tally.known.values().chain(tally.skipped.values()).sum::<u64>();
         let [succeeded, made] = tally.calm_operations;
@@ -59,7 +73,7 @@ impl Search<'_> {
             let rest = if runs == 0 {
                 String::new()
             } else {
-                format!(", before it had tried {}", missing.join(", "))
+                format!(", before it had covered {}", missing.join(", "))
             };
             gaps.push(format!("--max-time ended it after {runs} runs{rest}"));
         } else if runs == 0 && replayed.count == 0 {
@@ -98,10 +112,10 @@ impl Search<'_> {
         gaps
     }
 
-    /// The main kinds of fault that it draws, and that no run has had yet.
+    /// The main kinds of fault that it draws, and has not covered yet.
     pub(super) fn missing_kinds(&self, tally: &Tally) -> Vec<&'static str> {
         let mut kinds = self.swarm.main_kinds();
-        kinds.retain(|kind| !tally.tried.contains(kind));
+        kinds.retain(|kind| !tally.has_covered(kind));
         kinds
     }
 }

@@ -19,8 +19,11 @@ use crate::load::point::Point;
 const WORK_OF_A_TEST: u64 = 180_000_000;
 pub(super) const CASES_OF_A_TEST: u64 = 256;
 
-/// The boots of real programs compute much, which counts as no work. So a file of machines has fewer cases.
+/// What real programs compute between their calls counts as no work, so a file of machines has fewer cases.
 const CASES_OF_A_FILE: u64 = 128;
+
+/// A kind of fault that has not reached the code in so many runs counts as covered.
+const TRIES_OF_A_KIND: u64 = 3;
 
 /// The last part of a search of machines is for their first boot.
 const LATE_DIVISOR: u64 = 10;
@@ -85,8 +88,8 @@ pub(crate) struct Tally {
     pub(crate) known: BTreeMap<String, u64>,
     /// The first failure of the scenario as it is written that lies outside the fault model.
     pub(crate) outside: Option<String>,
-    /// The kinds of fault that some run has had, and for each kind the runs in which the kernel saw it take effect.
-    pub(super) tried: BTreeSet<&'static str>,
+    /// For each kind of fault the runs that have had it, and those in which the kernel saw it take effect.
+    tried: BTreeMap<&'static str, u64>,
     struck: BTreeMap<&'static str, u64>,
     /// The runs with faults in the first boot.
     pub(crate) first_boots: u64,
@@ -145,6 +148,12 @@ impl Tally {
         runs
     }
 
+    /// Whether a kind of fault has reached the code, or has failed to do so often enough. A disk that nobody writes to cannot fail.
+    pub(super) fn has_covered(&self, kind: &str) -> bool {
+        self.reached().get(kind).is_some_and(|runs| *runs > 0)
+            || self.tried.get(kind).is_some_and(|runs| *runs >= TRIES_OF_A_KIND)
+    }
+
     /// Whether the limit on events has cut every run of some point as it is written.
     pub(crate) fn has_cut_scenario(&self) -> bool {
         self.is_completed.values().any(|is_completed| !is_completed)
@@ -163,11 +172,14 @@ impl Tally {
 
     pub(super) fn add_faults(&mut self, case: &Case, outcome: &Outcome, evidence: Evidence) {
         let (policy, specs) = (Policy::of(case.point.entry), &case.point.simulation.setup().faults);
-        let mut effective = BTreeSet::new();
+        let (mut tried, mut effective) = (BTreeSet::new(), BTreeSet::new());
         for strike in &outcome.strikes {
             let name = policy.name(&specs[strike.fault].fault);
-            self.tried.insert(name);
+            tried.insert(name);
             effective.extend((strike.changed > 0).then_some(name));
+        }
+        for name in tried {
+            *self.tried.entry(name).or_default() += 1;
         }
         for name in effective {
             *self.struck.entry(name).or_default() += 1;

@@ -119,7 +119,7 @@ pub(crate) struct Run {
     pub(crate) file_steps: StepCounts,
     pub(crate) has_faults: bool,
     pub(crate) has_started_up: bool,
-    /// Whether the end of some process has failed it.
+    /// Whether the end of some process has failed it. Its programs then stand still.
     pub(crate) has_failed: bool,
     /// The disks of the machines that have no power.
     pub(crate) disks: BTreeMap<NodeId, Disk>,

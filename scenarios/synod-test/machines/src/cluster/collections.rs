@@ -185,9 +185,10 @@ fn may_be_repeated(operations: &[Operation], from: Time, to: Time) -> bool {
 }
 
 /// Removes the values that dequeues without an answer may have taken. Each takes one. Where nothing comes again or out of
-/// order, it can do so only while that value is the oldest.
+/// order, it can do so only while that value is the oldest. The operation at `answering` is about to get its answer.
 pub(super) fn excuse_taken(
     operations: &[Operation],
+    answering: usize,
     promise: Promise,
     missed: &mut BTreeMap<u64, Time>,
 ) {
@@ -201,7 +202,8 @@ pub(super) fn excuse_taken(
     // An older value has to be gone no later than a newer one, so it gets the earlier dequeue.
     let mut oldest_first = Vec::from_iter(missed.iter().map(|(value, at)| (*at, *value)));
     oldest_first.sort_unstable();
-    let mut unanswered = operations.iter().filter(|it| it.is_unanswered_dequeue()).peekable();
+    let others = operations[..answering].iter().chain(&operations[answering + 1..]);
+    let mut unanswered = others.filter(|it| it.is_unanswered_dequeue()).peekable();
     for (acknowledged, value) in oldest_first {
         let overtakes = deliveries.iter().filter(|(since, _)| acknowledged < *since);
         let gone = overtakes.map(|(_, end)| *end).min();

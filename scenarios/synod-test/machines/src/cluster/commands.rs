@@ -40,6 +40,8 @@ pub(super) fn judge(request: &Request, end: CommandEnd<'_>, ctx: &mut Context<'_
         CommandEnd::Success => None,
         CommandEnd::Unknown(_) => return,
         CommandEnd::Failure(how) => {
+            // The last round would repeat the command until it succeeds.
+            System::current().run().has_failed = true;
             let (first, quote) = how.split_once('\n').unwrap_or((how, ""));
             let client = System::current().label(ctx.me());
             let mut text = format!(

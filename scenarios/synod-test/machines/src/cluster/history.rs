@@ -146,7 +146,7 @@ impl History {
 
         let mut missed = self.acknowledged.clone();
         missed.retain(|value, at| *at < *began && !found.contains(value));
-        collections::excuse_taken(&self.operations, Promise::of(client), &mut missed);
+        collections::excuse_taken(&self.operations, place, Promise::of(client), &mut missed);
         missed
     }
 
