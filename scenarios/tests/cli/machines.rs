@@ -555,7 +555,11 @@ fn the_reported_bugs_of_servers_appear() {
     let desk = Desk::new("machines-reported-postgres");
     copy(&desk, "postgres", &["cluster.toml", "cancel.toml", "standby.toml", "client.py"]);
     let once = "--seeds 0..1 --no-figures --verify=0%";
-    desk.says("test cluster.toml start_up=0s search.faults=[\"crash\"]", 70, "pid\" is empty");
+    desk.says(
+        "test cluster.toml start_up=0s search.faults=[\"crash\"] search.known=[]",
+        70,
+        "pid\" is empty",
+    );
     desk.says(&format!("sweep standby.toml {once}"), 0, "PASS");
     desk.says(&format!("sweep cancel.toml {once}"), 10, "standby lacks");
     desk.says(&format!("sweep cancel.toml {once} vars.signal=KILL"), 0, "PASS");

@@ -7,6 +7,7 @@ use sim_core::milestone::Milestones;
 
 use super::base::{AS_WRITTEN, Base, Drawn, SHORT, Series, Style, guarantees};
 use super::dice::Dice;
+use super::episodes::OF_DISKS;
 use super::faults::Stage;
 use crate::base::key;
 use crate::debug::policy::Policy;
@@ -99,11 +100,16 @@ impl<'a> Swarm<'a> {
         (&self.bases[(number % self.base_count()) as usize], number / self.base_count())
     }
 
-    /// The main kinds of fault that its cases have. A job has incidents instead.
+    /// The main kinds of fault that its cases have. A job has incidents instead, and no fault of a disk can reach code
+    /// that writes nothing.
     pub(super) fn main_kinds(&self) -> Vec<&'static str> {
         let base = &self.bases[0];
-        let kinds = base.stage(base.point.simulation.as_ref()).main_kinds();
-        Vec::from_iter(kinds.into_iter().map(|(name, _)| name).filter(|_| base.job().is_none()))
+        let stage = base.stage(base.point.simulation.as_ref());
+        let mut kinds = Vec::from_iter(stage.main_kinds().into_iter().map(|(name, _)| name));
+        kinds.retain(|name| {
+            base.job().is_none() && (stage.disk_events > 0 || !OF_DISKS.contains(name))
+        });
+        kinds
     }
 
     pub(super) fn has_first_boot(&self) -> bool {

@@ -44,6 +44,8 @@ pub(crate) const MAIN_KINDS: [(&str, usize); 11] = [
     (DISK_FAIL, 1),
 ];
 
+pub(super) const OF_DISKS: [&str; 3] = [DISK_STALL, DISK_FULL, DISK_FAIL];
+
 /// So many first storms share the main kinds among them.
 pub(super) const TOURS: usize = 2;
 

@@ -148,7 +148,7 @@ impl Tally {
         runs
     }
 
-    /// Whether a kind of fault has reached the code, or has failed to do so often enough. A disk that nobody writes to cannot fail.
+    /// Whether a kind of fault has reached the code, or has failed to do so often enough. A file that has its room fills no disk.
     pub(super) fn has_covered(&self, kind: &str) -> bool {
         self.reached().get(kind).is_some_and(|runs| *runs > 0)
             || self.tried.get(kind).is_some_and(|runs| *runs >= TRIES_OF_A_KIND)
