@@ -41,7 +41,8 @@ fn cluster(flags: &[&str], has_serializable_reads: bool) -> Test {
 #[ignore = "long: needs etcd"]
 fn stock_etcd_is_linearizable_under_faults() {
     let test = fresh(cluster(&[], false)).faults("partition kill crash").runs(30);
-    let passed = test.try_run().unwrap();
+    // A member creates its log before it has saved its peers there. After a fault between the two, it has none.
+    let passed = test.known("at commit index 0").try_run().unwrap();
     println!("{passed}");
     assert_eq!(passed.undecided, 0);
 }
