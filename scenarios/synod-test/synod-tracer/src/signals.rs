@@ -53,11 +53,11 @@ pub(crate) fn install() {
 /// that the faulty instruction ends the program. All tests share the memory that may be damaged, so none could go on.
 unsafe extern "C" fn on_fatal(signal: c_int, info: Pointer, context: Pointer) {
     #[cfg(target_arch = "x86_64")]
-    // SAFETY: these are the arguments of its handler.
-    if signal == SIGSEGV
-        && unsafe { crate::tracer::own_traps::execute(info.cast(), context.cast()) }
-    {
-        return;
+    if signal == SIGSEGV {
+        // SAFETY: these are the arguments of its handler.
+        if unsafe { crate::tracer::own_traps::execute(info.cast(), context.cast()) } {
+            return;
+        }
     }
 
     let place = FATAL.iter().position(|(fatal, _)| *fatal == signal);
