@@ -56,6 +56,16 @@ fn a_search_that_ends_before_its_main_faults_is_undecided() {
 }
 
 #[test]
+fn a_violation_counts_although_the_time_ends_within_its_run() {
+    // The loop keeps the first run busy for several seconds after its violation.
+    let text = "never = ['lost']\n[[machine]]\nname = 'db'\ncommand = '/bin/sh run.sh'\n";
+    let script =
+        "echo lost\nsleep 0.1\ni=0\nwhile [ $i -lt 1500000 ]; do i=$((i + 1)); done\nsleep 9999\n";
+    let desk = desk_of_script("search-cut", text, script);
+    desk.says("test cluster.toml --max-time 1s", 10, "lost");
+}
+
+#[test]
 fn written_faults_add_to_the_drawn_ones() {
     let text = "never = ['again']\n[[machine]]\nname = 'db'\ncommand = '/bin/sh run.sh'\n";
     let desk = desk_of_script(

@@ -1,5 +1,6 @@
 //! Runs drawn cases in batches, and decides which of them is a counterexample.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -265,7 +266,8 @@ impl Search<'_> {
     /// The error is a case whose run was cancelled.
     pub(super) fn run_case(&self, case: Case) -> Result<Run, Box<Case>> {
         let simulation = case.point.simulation.as_ref();
-        let made = self.watched(|| {
+        let has_failed = Cell::new(false);
+        let run = || {
             let (outcome, events, milestones) = if case.series.is_some() {
                 shielded(|| simulation.run_with_milestones(case.seed)).unwrap_or_else(|it| {
                     (Outcome::panicked(case.seed, it), 0, Milestones::default())
@@ -274,10 +276,13 @@ impl Search<'_> {
                 let (outcome, events) = counted(simulation, case.seed);
                 (outcome, events, Milestones::default())
             };
+            has_failed.set(outcome.first_violation().is_some());
             let outcome = judged(outcome, self.swarm.unguaranteed(&case));
             (self.known(&case.point, &outcome).map(str::to_owned), outcome, events, milestones)
-        });
-        match made {
+        };
+        // A violation is worth more than the limit on the time, so a run that had one is made again, to its end.
+        let again = || (has_failed.get() && !self.watch.is_interrupted()).then(run);
+        match self.watched(run).or_else(again) {
             Some((known, outcome, events, milestones)) => {
                 Ok(Run { case, outcome, events, known, milestones })
             }
