@@ -218,9 +218,6 @@ pub(crate) fn picture(text: &str) -> Result<PathBuf, String> {
 // What follows when all runs are there.
 #[derive(Args, Clone, Copy, Debug)]
 pub(crate) struct EndingArgs {
-    /// Exit with 0 whatever the expectations say.
-    #[arg(long)]
-    pub(crate) no_fail: bool,
     /// Write no charts and no points.csv; `synod report` creates them later.
     #[arg(long)]
     pub(crate) no_figures: bool,
@@ -298,7 +295,7 @@ pub(crate) struct CheckArgs {
     #[arg(long = "as", value_enum, default_value = "jepsen")]
     pub(crate) dialect: crate::formats::history::Dialect,
     /// Level that transactions were to keep; default: strict-serializable.
-    #[arg(long, value_parser = ["read-committed", "snapshot-isolation", "serializable", "strict-serializable"])]
+    #[arg(long, value_parser = ["read-uncommitted", "read-committed", "snapshot-isolation", "serializable", "strict-serializable"])]
     pub(crate) isolation: Option<String>,
     /// Most states of the search for each key.
     #[arg(long, default_value_t = 10_000_000)]
@@ -373,9 +370,6 @@ pub(crate) struct TestArgs {
     /// Write the tables of every scenario to this folder.
     #[arg(short, long, value_name = "DIR")]
     pub(crate) out: Option<PathBuf>,
-    /// Exit with 0 whatever the expectations say.
-    #[arg(long)]
-    pub(crate) no_fail: bool,
     /// Write a JUnit XML report.
     #[arg(long, value_name = "FILE")]
     pub(crate) junit: Option<PathBuf>,
@@ -414,8 +408,7 @@ pub(crate) struct CompareArgs {
     /// Metric to compare instead of the defaults: its mean, or another statistic (failover=p50).
     #[arg(long, value_name = "METRIC[=STAT]")]
     pub(crate) metric: Vec<String>,
-    /// Pass only if a change stays within a limit, e.g. 'outage=p99 +5%', and the runs of all sides pass.
-    /// With `status`, only the latter.
+    /// Pass only if a change stays within a limit, e.g. 'outage=p99 +5%'.
     #[arg(long, value_name = "METRIC=STAT LIMIT")]
     pub(crate) fail_on: Vec<String>,
     #[command(flatten)]

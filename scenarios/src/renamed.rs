@@ -155,16 +155,6 @@ pub(crate) mod manifest {
     }
 }
 
-pub(crate) mod summary {
-    use super::{Aggregate, Plan};
-
-    /// The old name of [`ineffective_faults`](crate::output::summary::ineffective_faults).
-    #[deprecated = "renamed to `ineffective_faults`"]
-    pub fn toothless(plan: &Plan, folds: &[Aggregate]) -> Vec<String> {
-        crate::output::summary::ineffective_faults(plan, folds)
-    }
-}
-
 impl Diagnostic {
     /// The old name of [`of_config_error`](Self::of_config_error).
     #[deprecated = "renamed to `of_config_error`"]

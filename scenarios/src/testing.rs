@@ -362,7 +362,7 @@ impl<'a> Client<'a> {
         let mut faults =
             BTreeMap::from_iter(policy.names().filter(|_| !has_job).map(|name| (name, 0)));
         faults.extend(tally.reached());
-        Found {
+        let mut found = Found {
             files: replayed.files,
             runs: tally.runs,
             next: tally.next,
@@ -383,7 +383,11 @@ impl<'a> Client<'a> {
                 .as_ref()
                 .is_some_and(|text| text.starts_with(FIRST_RUN)),
             difference,
+        };
+        if found.gaps.is_empty() {
+            found.gaps = summary::untested(&found);
         }
+        found
     }
 
     fn is_out_of_time(&self) -> bool {

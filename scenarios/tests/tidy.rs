@@ -313,6 +313,9 @@ fn no_pass_asks_whether_a_point_is_stored() {
         "load/scenario.rs",
         "load/schema.rs",
         "load/use_case.rs",
+        // These are no passes. They read a point once it is complete.
+        "load/open/cases.rs",
+        "load/owed.rs",
     ];
     for (name, source) in sources() {
         let Some(path) = name.strip_prefix("scenarios/src/") else { continue };

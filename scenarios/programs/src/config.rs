@@ -57,37 +57,6 @@ pub(crate) enum Wire {
     Maelstrom,
 }
 
-/// A level of isolation, from weak to strong.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum Level {
-    ReadUncommitted,
-    ReadCommitted,
-    SnapshotIsolation,
-    Serializable,
-    StrictSerializable,
-}
-
-impl Level {
-    /// The level of the general checker; `None` for one below all of these.
-    pub(crate) const fn isolation(self) -> Option<Isolation> {
-        match self {
-            Self::ReadUncommitted => None,
-            Self::ReadCommitted => Some(Isolation::ReadCommitted),
-            Self::SnapshotIsolation => Some(Isolation::SnapshotIsolation),
-            Self::Serializable => Some(Isolation::Serializable),
-            Self::StrictSerializable => Some(Isolation::StrictSerializable),
-        }
-    }
-
-    pub(crate) const fn property(self) -> &'static str {
-        match self.isolation() {
-            Some(isolation) => isolation.property(),
-            None => "read_uncommitted",
-        }
-    }
-}
-
 /// A variable of a program.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "\"NAME=value\", or { name = \"NAME\", from_env = \"NAME\" }")]
@@ -126,7 +95,7 @@ pub(crate) struct Config {
     pub(crate) problem: Option<Kind>,
     /// Level of isolation that its transactions promise.
     #[schemars(extend("x-drawn" = false))]
-    pub(crate) isolation: Level,
+    pub(crate) isolation: Isolation,
     /// Form of the lines: `maelstrom` for a node that was written for Maelstrom; by default `synod`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -171,7 +140,7 @@ impl Default for Config {
         Self {
             command: Vec::new(),
             problem: None,
-            isolation: Level::StrictSerializable,
+            isolation: Isolation::StrictSerializable,
             wire: None,
             availability: None,
             folder: PathBuf::from("."),

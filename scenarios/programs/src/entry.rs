@@ -25,7 +25,7 @@ use sim_core::time::Duration;
 use sim_core::trace::{StepSink, Struck, Trace};
 use sim_core::workload::Workload;
 
-use crate::config::{Clock, Config, Kind, Level, Wire, digests};
+use crate::config::{Clock, Config, Kind, Wire, digests};
 use crate::counter::Counter;
 use crate::kafka::Kafka;
 use crate::node::{Node, WIRE};
@@ -37,6 +37,7 @@ use crate::sets::Set;
 use crate::tally::Tally;
 use crate::transactions::Transactions;
 use crate::{logs, numbers};
+use sim_core::transactions::Isolation;
 
 /// An exchange with Python takes about so many times as long as an event of Raft.
 const SLOWNESS: u64 = 300;
@@ -72,7 +73,7 @@ pub fn entry(protocol: &Settings) -> &'static Entry {
     let is_maelstrom = protocol.get("wire").and_then(|it| it.read().ok()) == Some(Wire::Maelstrom);
     let level = protocol.get("isolation").and_then(|it| it.read().ok());
     let mut more = vec![PROGRESS];
-    more.extend(level.filter(|it| *it == Level::ReadUncommitted).map(Level::property));
+    more.extend(level.filter(|it| *it == Isolation::ReadUncommitted).map(Isolation::property));
     more.extend(protocol.get("availability").map(|_| AVAILABILITY));
     let names = ["marks", "metrics"]
         .map(|key| protocol.get(key).and_then(|it| it.read().ok()).unwrap_or_default());

@@ -13,13 +13,12 @@ use sim_core::meaning::About;
 use sim_core::order::Order as _;
 use sim_core::problem::{Answer, Client, Problem, Promise};
 use sim_core::rng::{ChaCha, Random as _};
-use sim_core::transactions::{Step, Transaction, check};
+use sim_core::transactions::{Isolation, Step, Transaction, check};
 use sim_core::workload::{self, Rate};
 
-use crate::config::{Kind, Level};
+use crate::config::Kind;
 use crate::numbers::number;
 use crate::replies::{Answered, TERMINATION};
-use crate::uncommitted;
 use crate::workload::{Workload, is_definite, is_ok};
 
 /// The most steps of a transaction, and the keys that are in use at a time.
@@ -31,12 +30,12 @@ const FOR_A_KEY: u32 = 16;
 /// The most states of the search for an order.
 const BUDGET: usize = 1_000_000;
 
-const LEVELS: [Level; 5] = [
-    Level::ReadCommitted,
-    Level::SnapshotIsolation,
-    Level::Serializable,
-    Level::StrictSerializable,
-    Level::ReadUncommitted,
+const LEVELS: [Isolation; 5] = [
+    Isolation::ReadCommitted,
+    Isolation::SnapshotIsolation,
+    Isolation::Serializable,
+    Isolation::StrictSerializable,
+    Isolation::ReadUncommitted,
 ];
 
 /// Stands for a value that is no integer, and so was written by nobody.
@@ -155,7 +154,7 @@ impl<const LISTS: bool> Workload for Transactions<LISTS> {
 }
 
 struct Isolated {
-    level: Level,
+    level: Isolation,
     history: SortedMap<OpId, Transaction>,
     is_undecided: bool,
 }
@@ -193,10 +192,7 @@ impl Checker<Vec<Step>, Ending> for Isolated {
         let mut all = Vec::from_iter(self.history.clone());
         all.order_by_key(|(_, transaction)| transaction.invoked);
         let (ops, history): (Vec<OpId>, Vec<Transaction>) = all.into_iter().unzip();
-        let found = match self.level.isolation() {
-            Some(level) => check(&history, level, BUDGET),
-            None => uncommitted::check(&history).map(|()| true),
-        };
+        let found = check(&history, self.level, BUDGET);
         self.is_undecided = found == Ok(false);
         let anomaly = found.err()?;
         let told = |(at, place): (usize, &usize)| match anomaly.reasons.get(at) {

@@ -13,7 +13,7 @@ pub(crate) struct Assumed {
 /// The reason of a value that was only named, and not derived.
 pub(crate) const DEFAULT: &str = "default";
 
-/// The reason of a value that a side has only because of the others.
+/// The reason of a value that a protocol has only in a comparison, whatever the other sides are.
 pub(crate) const SHARED: &str = "the same for all compared protocols";
 
 impl Assumed {

@@ -289,6 +289,8 @@ keys! {
     RATE = "workload.rate": String;
     READ_LEVELS = "workload.read_levels": Json;
     READS = "workload.reads": Ratio;
+    COMPARE_AND_SETS = "workload.compare_and_sets": Ratio;
+    ALL_SERVE = "protocol.all_serve": bool;
     REMOVES = "workload.removes": Ratio;
     RETRY = "workload.retry": String;
     START = "workload.start": Duration;

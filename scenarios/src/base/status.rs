@@ -8,8 +8,6 @@ pub(crate) enum Status {
     Pass,
     /// There was harm that the guarantees permit, an overload, or a failure that was expected.
     Permitted,
-    /// All else holds, but fewer than half of the runs could check a guarantee of liveness.
-    LivenessUnchecked,
     /// Runs are missing.
     Interrupted,
     /// The runs do not tell.
@@ -23,10 +21,9 @@ pub(crate) enum Status {
 }
 
 impl Status {
-    const ALL: [Self; 10] = [
+    const ALL: [Self; 9] = [
         Self::Pass,
         Self::Permitted,
-        Self::LivenessUnchecked,
         Self::Interrupted,
         Self::Undecided,
         Self::Missed,
@@ -60,7 +57,7 @@ impl Status {
 
     pub(crate) const fn code(self) -> u8 {
         match self {
-            Self::Pass | Self::Permitted | Self::LivenessUnchecked => 0,
+            Self::Pass | Self::Permitted => 0,
             Self::Interrupted => 5,
             Self::Unsafe => 10,
             Self::Stalled => 11,
@@ -80,7 +77,6 @@ impl Status {
         match self {
             Self::Pass => "pass",
             Self::Permitted => "permitted",
-            Self::LivenessUnchecked => "liveness_unchecked",
             Self::Interrupted => "interrupted",
             Self::Undecided => "undecided",
             Self::Missed => "missed",

@@ -40,6 +40,8 @@ pub struct Terminal {
     stdout: Stdout,
     words: Option<String>,
     extra_runs: Option<ExtraRuns>,
+    /// Whether `--no-fail` was given.
+    forgives: bool,
 }
 
 /// How many runs may be made beside those that were asked for, to check a first screen.
@@ -70,12 +72,23 @@ impl Terminal {
             stdout: Stdout::Text,
             words: None,
             extra_runs: None,
+            forgives: false,
         }
     }
 
     /// The same with stdout reserved for this.
     pub(crate) fn with(self, stdout: Stdout) -> Self {
         Self { stdout, ..self }
+    }
+
+    /// The same, if verdicts are to have no effect on the exit code.
+    pub(crate) fn forgiving(self, forgives: bool) -> Self {
+        Self { forgives, ..self }
+    }
+
+    /// The exit code of a command whose verdict has this `code`. Panics, nondeterminism and errors always count.
+    pub(crate) const fn exit_code(&self, code: u8) -> u8 {
+        if self.forgives && matches!(code, 10 | 11 | 12 | 20) { 0 } else { code }
     }
 
     pub(crate) fn set_plain_words(&mut self, words: Option<String>) {
@@ -367,6 +380,7 @@ mod tests {
             has_results: false,
             stdout: Stdout::Text,
             words: None,
+            forgives: false,
             extra_runs: None,
         };
         assert_eq!(terminal.fit("✓ 0 of 200 (≤ 1.9 %) é"), "+ 0 of 200 (<= 1.9 %) é");

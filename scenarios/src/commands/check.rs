@@ -68,7 +68,7 @@ pub(crate) fn check(
     if format == Format::Json {
         let operation = |Row { of, words, because }: Row<'_>| json!({ "process": of.process.to_string(), "operation": words, "lines": [of.lines.0, of.lines.1], "because": because });
         terminal.document(&json!({
-            "schema": "synod.check/1", "answer": found.answer, "exit_code": found.code, "operations": all.len(), "model": model,
+            "schema": "synod.check/1", "answer": found.answer, "exit_code": terminal.exit_code(found.code), "operations": all.len(), "model": model,
             "part": found.part.drain(..).map(operation).collect::<Vec<_>>(), "notes": input.notes(&shown),
         }))?;
         return Ok(found.code);

@@ -16,7 +16,7 @@ use crate::base::terminal::{Terminal, Volume};
 use crate::findings::budget::Budget;
 use crate::findings::compared::Compared;
 use crate::findings::comparison::{Threshold, Wanted, rows, stat_of};
-use crate::findings::gate::{Gate, STATUS};
+use crate::findings::gate::Gate;
 use crate::findings::sensitivity::Sensitivity;
 use crate::findings::{caveat, equal_defaults, ignored};
 use crate::load::expect::Stat;
@@ -51,8 +51,7 @@ pub(crate) fn compare(
     if let Some(job) = job::asked(args) {
         return job::compare(job, args, format, terminal);
     }
-    let limits = args.fail_on.iter().filter(|text| *text != STATUS);
-    let thresholds = limits.map(|text| Threshold::read(text).map_err(usage));
+    let thresholds = args.fail_on.iter().map(|text| Threshold::read(text).map_err(usage));
     let thresholds: Vec<Threshold> = thresholds.collect::<Result<_, _>>()?;
     let Sides { prepared, edits, released_names } = sides::prepare(args, terminal)?;
     let metrics = metrics(args, &thresholds, &prepared)?;
@@ -84,9 +83,11 @@ pub(crate) fn compare(
     for caveat in sides::of_versions(args) {
         push_new(&mut compared.caveats, caveat);
     }
-    // An unsafe side is not ranked, even if its scenario expects the violation.
-    for (status, _) in statuses.iter_mut().zip(&compared.standings).filter(|it| it.1.is_unsafe) {
-        *status = Status::Unsafe.max(*status);
+    // The figures of an unsafe side meet no limit, even if its scenario expects the violation.
+    for (status, standing) in statuses.iter_mut().zip(&compared.standings) {
+        if standing.is_unsafe && !thresholds.is_empty() {
+            *status = Status::Unsafe.max(*status);
+        }
     }
     let jobs = super::threads::jobs(args.threads.jobs, &Terminal::new(Volume::Quiet));
     let of_all_sides = plan
@@ -96,8 +97,8 @@ pub(crate) fn compare(
     if let Some((plan, mut budget)) = with_budget(terminal.deciding_runs()) {
         pool(jobs)?.install(|| equal_defaults::withdraw(&mut compared, plan, &mut budget));
     }
-    let gate = Gate::of((&thresholds, !args.fail_on.is_empty()), (&compared, statuses), &rows);
-    let code = gate.exit_code();
+    let gate = Gate::of(&thresholds, (&compared, statuses), &rows);
+    let code = terminal.exit_code(gate.status().code());
     let mut extra = None;
     if let Some((plan, mut budget)) = with_budget(terminal.extra_runs()) {
         extra = Some(pool(jobs)?.install(|| Checked {
@@ -149,7 +150,7 @@ pub(crate) fn compare(
             "exit_code": code,
             "page": page,
         });
-        answer::add_to(&compared, &conclusions, &mut document);
+        answer::add_to(&compared, &conclusions, &gate, &mut document);
         gate::add_to(&gate, &compared, &mut document);
         print::use_released_names(&mut document, &released_names);
         if has_extra {

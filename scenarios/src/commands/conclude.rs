@@ -5,15 +5,14 @@ use sim_core::settings::{Settings, Value};
 
 use crate::arguments::{EndingArgs, Format};
 use crate::base::error::Error;
-use crate::base::lists::push_new;
 use crate::base::pool::pool;
-use crate::base::terminal::{ExtraRuns, SHOWN, Terminal, plural, wrapped};
+use crate::base::terminal::{ExtraRuns, Terminal, plural, wrapped};
 use crate::findings::budget::Budget;
 use crate::findings::failure::Failure;
 use crate::findings::panels::{self, HeldOut};
 use crate::findings::saturation;
 use crate::findings::sensitivity::Sensitivity;
-use crate::findings::sweep::{Findings, forgiven};
+use crate::findings::sweep::Findings;
 use crate::findings::{caveat, ignored, recorded};
 use crate::load::grid::{Axis, PROTOCOL_AXES, TOLERATES};
 use crate::load::question::short;
@@ -23,6 +22,7 @@ use crate::output::extra_runs::Checked;
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
 use crate::runs::results::{self, Folder};
+use crate::study::open_cases;
 
 use super::failures::{self, FailureReport, FailureStore, Shrinks};
 use super::gather::SweepResult;
@@ -70,9 +70,11 @@ pub(crate) fn conclude(
     terminal: &mut Terminal,
 ) -> Result<Judged, Error> {
     let Finished { plan, recipe: plan_file, folder, gathered: result, jobs } = *finished;
-    let mut findings = Findings::of(plan.whole(), &result.folds);
+    let stopped = super::threads::interruption();
+    let cases = pool(jobs)?.install(|| open_cases::run(plan, &result.folds, &stopped));
+    let mut findings = Findings::seeking(plan.whole(), &result.folds, &cases, &[]);
     findings.caveats.splice(0..0, caveat::of_versions(&plan_file.engines));
-    let (summary, code) = (Summary::of(&findings), forgiven(findings.status.code(), args.no_fail));
+    let (summary, code) = (Summary::of(&findings), terminal.exit_code(findings.status.code()));
     let ending = Ending {
         recipe: plan_file,
         shard: None,
@@ -144,8 +146,10 @@ pub(crate) fn conclude(
     let dir = super::quoted(&folder.dir().to_string_lossy());
     let is_complete = result.made == plan.runs();
     // A pass leaves nothing to do.
-    let has_next =
-        terminal.is_verbose() || cause.is_some() || summary.kind == "undecided" || code != 0;
+    let has_next = terminal.is_verbose()
+        || cause.is_some()
+        || summary.kind == "undecided"
+        || !findings.status.passes();
     let next = (is_complete && has_next).then(|| {
         screen::sweep::testing(&findings, terminal.plain_words())
             .unwrap_or_else(|| screen::sweep::next(&findings, cause, &dir, &plan_file.edits()))
@@ -282,17 +286,17 @@ fn lines(
     let wrap = |lines: Vec<String>| -> Vec<String> {
         lines.iter().flat_map(|line| wrapped(line, "      ", width)).collect()
     };
-    // The first screen omits these after a failure.
-    let mut caveats = findings.caveats.clone();
-    let more = caveat::of_faults(plan.whole(), &result.folds, true).into_iter();
-    for it in more.chain(caveat::of_guarantees(&result.folds)).take(SHOWN) {
-        push_new(&mut caveats, it);
-    }
     let sections = [
         summary::tables(findings, width),
         if plan.points.len() > 1 { screen::table::regions(findings) } else { Vec::new() },
         summary::checks(findings),
-        wrap(caveats.iter().map(|it| format!("  {}", crate::output::caveat::line(it))).collect()),
+        wrap(
+            findings
+                .caveats
+                .iter()
+                .map(|it| format!("  {}", crate::output::caveat::line(it)))
+                .collect(),
+        ),
         wrap(super::judged::untested(plan, &result.folds)),
         wrap(super::marks::lines(&result.folds)),
         result.adaptive.as_ref().map_or_else(Vec::new, |adaptive| adapted(plan, adaptive)),

@@ -91,7 +91,7 @@ pub(crate) fn explore(
         (None, _) => 20,
     };
     if format == Format::Json {
-        let mut document = document(&found, point.entry.name, code);
+        let mut document = document(&found, point.entry.name, terminal.exit_code(code));
         document["identity"] = json!(identity(&point));
         document["left_out"] = json!(left_out);
         terminal.document(&document)?;

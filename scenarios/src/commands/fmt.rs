@@ -73,7 +73,7 @@ pub(crate) fn fmt(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Re
     }
     if format == Format::Json {
         terminal
-            .document(&json!({ "schema": "synod.fmt/1", "files": files, "exit_code": code }))?;
+            .document(&json!({ "schema": "synod.fmt/1", "files": files, "exit_code": terminal.exit_code(code) }))?;
     }
     Ok(code)
 }

@@ -60,7 +60,7 @@ pub(crate) fn frontier(
     if format == Format::Json {
         terminal.document(&json!({
             "schema": "synod.frontier/1", "answer": answer, "status": status.word(),
-            "exit_code": status.code(), "page": page.as_ref().ok(),
+            "exit_code": terminal.exit_code(status.code()), "page": page.as_ref().ok(),
             "cells": judged.iter().map(|it| object(&found, it)).collect::<Vec<_>>(),
         }))?;
         return page.map(|_| status.code());

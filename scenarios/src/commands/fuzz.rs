@@ -13,15 +13,21 @@ use crate::arguments::{Format, FuzzArgs};
 use crate::base::diagnostic::clean;
 use crate::base::edit::Edits;
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::registry::program;
 use crate::base::terminal::Terminal;
 use crate::debug::search::necessity::Necessity;
 use crate::debug::search::{
     Budget, Corpus, Display, Finding, Observer, Report, Request, Search, Watch,
 };
-use crate::debug::shrink::kept_point;
+use crate::debug::shrink::{expected_at, kept_point};
+use crate::load::expect::{Claim, Expectation};
 use crate::load::scenario::{self, Scenario};
+use crate::output::answer::Summary;
+use crate::runs::plan::Plan;
 use crate::runs::results::RESULTS;
+use crate::study::Study;
+use crate::study::run::Runner;
 use crate::testing::machines::Options;
 
 /// The work of a search, in events of Raft: about a minute on two cores.
@@ -44,6 +50,9 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
     if scenario.points[0].simulation.programs().is_some() {
         return of_programs(args, (&scenario, &edits), budget, format, terminal);
     }
+    if let Some(code) = missed_limits(&scenario, &edits, args, format, terminal)? {
+        return Ok(code);
+    }
     let corpus = Corpus::shared(&scenario, args.out.as_deref());
     let request = Request {
         scenario: &scenario,
@@ -65,7 +74,7 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
 
     let command = same_search(args, &edits, terminal);
     let mut notes = summary::notes(&scenario, &report, &format!("{} {command}", program()));
-    let code = report.status().code();
+    let code = terminal.exit_code(report.status().code());
 
     let mut necessity = Necessity::default();
     if let Some(finding @ Finding { kept: Some(kept), .. }) = &report.finding
@@ -93,6 +102,43 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
         Some(kept) => kept.file.map(|_| code),
         None => Ok(code),
     }
+}
+
+/// Tests the limits of a scenario under its own faults, since drawn ones would miss most limits. Tells the verdict and
+/// returns its code, unless they are met.
+fn missed_limits(
+    scenario: &Scenario,
+    edits: &Edits,
+    args: &FuzzArgs,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<Option<u8>, Error> {
+    let is_limit = |it: &Expectation| matches!(it.claim, Claim::Metric { .. });
+    let is_users = scenario.points[0].derived.written.iter().any(|it| it == key::EXPECT.path);
+    if !is_users || !scenario.expectations.iter().any(is_limit) {
+        return Ok(None);
+    }
+
+    let (mut again, _) = scenario::reopen(&[scenario.recorded()], edits, false)?;
+    again[0].expectations.retain(is_limit);
+    let study = Study::new(Plan::new(again, None)?);
+    let jobs = super::threads::jobs(args.threads.jobs, terminal);
+    let runs = study.run(&Runner::new(jobs, terminal), &mut ())?;
+    let findings = &study.judge(&runs).findings[0];
+    if findings.status.passes() {
+        return Ok(None);
+    }
+
+    let (summary, code) = (Summary::of(findings), terminal.exit_code(findings.status.code()));
+    if format == Format::Json {
+        terminal.document(&json!({
+            "schema": "synod.fuzz/1", "runs": findings.runs(), "failure": summary.text, "exit_code": code,
+        }))?;
+    } else {
+        screen::sweep::of_test(findings, &summary).print(terminal)?;
+        screen::next(&same_search(args, edits, terminal).replacen("fuzz", "sweep", 1), terminal)?;
+    }
+    Ok(Some(code))
 }
 
 /// The search of `synod test` for a file of machines, with the budget of this command.
@@ -123,7 +169,7 @@ fn of_programs(
     if format == Format::Json {
         let failure = suite.failing().next().filter(|_| suite.failures > 0).map(|case| &case.claim);
         terminal.document(&json!({
-            "schema": "synod.fuzz/1", "runs": suite.runs, "failure": failure, "exit_code": suite.code,
+            "schema": "synod.fuzz/1", "runs": suite.runs, "failure": failure, "exit_code": terminal.exit_code(suite.code),
             "notes": searched.warnings, "next_seed": next, "scenario": suite.json(),
         }))?;
     } else if suite.failures == 0 {
@@ -209,10 +255,9 @@ fn open(names: &[String], edits: &Edits, terminal: &Terminal) -> Result<Scenario
     super::announce(&scenario, terminal);
 
     // The seeds of recorded answers are their questions. An expected property is first tried with the seeds of its test.
-    let expects =
-        |place| !crate::debug::shrink::expected_at(&scenario.expectations, place).is_empty();
+    let expects = |(place, point)| !expected_at(&scenario.expectations, place, point).is_empty();
     let uses_seeds =
-        scenario.points[0].answers.is_some() || (0..scenario.points.len()).any(expects);
+        scenario.points[0].answers.is_some() || scenario.points.iter().enumerate().any(expects);
     let honoured = if uses_seeds { honoured::FUZZ.and(Topic::Seeds) } else { honoured::FUZZ };
     honoured.note_others(&scenario, terminal);
     super::note_earlier_rules(&scenario.points, terminal);

@@ -84,6 +84,9 @@ pub(crate) struct Invocation {
     /// Colour the output.
     #[arg(long, global = true, value_enum, default_value_t = Color::Auto)]
     pub(crate) color: Color,
+    /// Exit with 0 whatever the verdict is.
+    #[arg(long, global = true)]
+    pub(crate) no_fail: bool,
 }
 
 #[derive(Subcommand)]
@@ -162,7 +165,7 @@ impl Invocation {
             return Err(Error::usage(message, "synod raft crash=leader --format markdown"));
         }
 
-        match &self.command {
+        let code = match &self.command {
             Command::Run(args) => run::run(args, format, terminal),
             Command::Sweep(args) | Command::Curve(args) => sweep::sweep(args, format, terminal),
             Command::Merge(args) => merge::merge(args, format, terminal),
@@ -189,7 +192,8 @@ impl Invocation {
             Command::Review(args) => review::review(args, format, terminal),
             Command::Init(args) => init::init(args),
             Command::Job(args) => job::job(args, format, terminal),
-        }
+        }?;
+        Ok(terminal.exit_code(code))
     }
 
     pub(crate) fn terminal(&self) -> Terminal {
@@ -210,7 +214,7 @@ impl Invocation {
             (_, true) => Volume::Verbose,
             _ => Volume::Normal,
         };
-        Terminal::new(volume).with(match self.format {
+        Terminal::new(volume).forgiving(self.no_fail).with(match self.format {
             Format::Json => Stdout::Json,
             Format::Markdown if has_result => Stdout::Markdown,
             Format::Human | Format::Markdown => Stdout::Text,

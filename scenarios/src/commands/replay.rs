@@ -106,7 +106,7 @@ fn again(args: &ReplayArgs, format: Format, terminal: &mut Terminal) -> Result<u
     if beside {
         rerun.told.lines.iter().for_each(|line| terminal.note(line));
     } else if format == Format::Json {
-        terminal.document(&rerun.document(code))?;
+        terminal.document(&rerun.document(terminal.exit_code(code)))?;
     } else {
         crate::output::caveat::stamps(&rerun.point)
             .iter()

@@ -19,7 +19,7 @@ mod page;
 
 use std::path::{Path, PathBuf};
 
-use self::grid::{Grid, Row};
+use self::grid::Grid;
 use self::request::Request;
 use self::system::System;
 use super::Words;
@@ -28,19 +28,12 @@ use crate::base::edit::Edit;
 use crate::base::error::Error;
 use crate::base::key;
 use crate::base::seeds::Seeds;
-use crate::base::status::Status;
 use crate::base::terminal::Terminal;
-use crate::load::open::runs_for_rare_paths;
 use crate::runs::plan::Plan;
 use crate::short_form::Purpose;
+use crate::study::further::FIRST_SEEDS;
 use crate::study::latency::LatencyAfter;
 use crate::study::run::Runner;
-
-/// The seeds that every case gets, unless the user gives some. They show which cases are worth more.
-const FIRST_SEEDS: Seeds = Seeds::Range(0, 2);
-
-/// The runs of a cell if no limit depends on its worst one.
-const RUNS_WITHOUT_LIMIT: u64 = 40;
 
 #[derive(clap::Args)]
 #[command(mut_arg("save", |it| it.help("Keep the smallest layout that meets the limits, as a file for `test`")))]
@@ -51,7 +44,7 @@ pub(crate) struct ReviewArgs {
     /// failures, and for=60s is the length of the cut.
     #[arg(required = true, value_name = "SYSTEM")]
     scenarios: Vec<String>,
-    /// Seeds of each case; default: 0..10, and more where outages vary widely.
+    /// Seeds of each case; default: two, and more for the cases with the longest outages.
     #[arg(long)]
     seeds: Option<Seeds>,
     /// Set one key, e.g. network.loss=5%.
@@ -106,6 +99,7 @@ pub(crate) fn scenario(args: &ReviewArgs, file: &Path) -> Result<String, Error> 
         let message = format!("{file} has several layouts, and so is no single scenario");
         return Err(Error::usage(message, format!("synod review {file}")));
     };
+    let request = Request { is_for_test: true, ..request };
     let (design, _) = system.design(layout.clone(), &request, None)?;
     super::save::scenario(file, (&args.scenarios, &design.edits), args.seeds.as_ref())
 }
@@ -132,12 +126,10 @@ pub(super) fn review(
     let study = grid::study(request, &designs, Plan::new(scenarios, seeds)?);
 
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let has_limit = request.rto.or(request.rpo).is_some();
-    let of_cell =
-        if has_limit { runs_for_rare_paths(&study.plan.points[0]) } else { RUNS_WITHOUT_LIMIT };
     if args.dry_run {
+        let most = study.runs_of_group();
         let further =
-            format!("each cell that has not failed by then gets up to {of_cell} further runs");
+            format!("each cell that has not failed by then gets up to {most} further runs");
         let estimate = study.estimate(jobs)?.with_line(chooses_seeds.then_some(further));
         return estimate.print(format == Format::Json, terminal).map(|()| 0);
     }
@@ -145,13 +137,13 @@ pub(super) fn review(
     let runner = Runner::new(jobs, terminal);
     let mut runs = study.run(&runner, &mut LatencyAfter)?;
     if chooses_seeds {
-        study.run_further(&runner, &mut runs, of_cell)?;
+        study.run_further(&runner, &mut runs)?;
     }
     let results = study.judge(&runs);
 
     let grid = Grid::new(request, &designs, &study.plan, &results);
     if format == Format::Json {
-        terminal.document(&screen::json(&grid))?;
+        terminal.document(&screen::json(&grid, terminal))?;
     } else {
         screen::of(&grid).show(&request.command, terminal)?;
     }
@@ -163,7 +155,7 @@ pub(super) fn review(
             terminal.warn(
                 "no layout passes, so none was saved: try other layouts=, or fewer failures=",
             );
-            return Ok(grid.rows.iter().map(Row::shown).fold(grid.status(), Status::max).code());
+            return Ok(grid.status().code());
         };
         terminal.note(&format!("chosen   {}", chosen.layout.name));
         let layout =

@@ -16,6 +16,7 @@ use crate::findings::budget::Budget;
 use crate::findings::evaluate::{self, Answer, Evaluation, Found};
 use crate::findings::ignored;
 use crate::findings::sweep::{Findings, evaluate_run};
+use crate::findings::table::needed;
 use crate::load::expect::{Claim, Expectation, Share, Stat};
 use crate::load::identity::identity;
 use crate::load::point::Point;
@@ -25,6 +26,7 @@ use crate::output::check;
 use crate::output::extra_runs::Checked;
 use crate::runs::plan::Plan;
 use crate::runs::table::{assumptions, class_word};
+use crate::study::open_cases;
 use sim_core::edition::Edition;
 
 pub use super::outcome::verdict_mark;
@@ -42,7 +44,7 @@ pub(crate) fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Re
         super::one(&args.scenario.scenario, &laid.edits(), Some(super::honoured::RUN), terminal)?;
     let seed = super::seed(args.seed, &scenario, terminal);
     let outcome = crate::output::progress::run_one(&point, seed, terminal);
-    let (checks, code) = alone(&scenario, &point, &outcome);
+    let (checks, _) = alone(&scenario, &point, &outcome);
     let limits =
         scenario.expectations.iter().filter(|it| it.points.contains(&0)).map(|it| &it.claim);
     let open =
@@ -58,7 +60,12 @@ pub(crate) fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Re
     let mut aggregates = crate::study::aggregates::empty(&plan, &[]);
     aggregates[0].add(&outcome, point.simulation.setup());
     crate::study::aggregates::learn_horizons(&plan, &mut aggregates);
-    let findings = Findings::of_run(plan.whole(), &aggregates);
+    let stopped = std::sync::atomic::AtomicBool::new(false);
+    let cases = pool(1)?.install(|| open_cases::run(&plan, &aggregates, &stopped));
+    let findings = Findings::of_run(plan.whole(), &aggregates, &cases[0]);
+    let found = findings.details[0].iter().map(|all| all[0].clone());
+    let checks: Vec<Check> = findings.evaluations[0].iter().cloned().zip(found).collect();
+    let code = findings.status.code();
     let summary = Summary::of(&findings);
     let (mut budget, mut extra) =
         (Budget::of(terminal.extra_runs(), &plan, outcome.events), Checked::default());
@@ -69,7 +76,8 @@ pub(crate) fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Re
     if format == Format::Json {
         let judgements: Vec<Evaluation> =
             checks.into_iter().map(|(evaluation, _)| evaluation).collect();
-        let mut document = document(&scenario.name, point, &outcome, &judgements, code);
+        let mut document =
+            document(&scenario.name, point, &outcome, &judgements, terminal.exit_code(code));
         if let Some((title, text)) = decided {
             document[title] = json!(text);
         }
@@ -90,6 +98,10 @@ pub(crate) fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Re
     }
     let mut lines = Vec::new();
     for (Evaluation { answer, expectation: Expectation { claim, .. }, .. }, found) in &checks {
+        // The verdict above has said it.
+        if found.debt.is_some() && !terminal.is_verbose() {
+            continue;
+        }
         let has_detail = *answer == Answer::Open || found.value.is_some();
         let text =
             if has_detail { check::sentence(claim, point, found) } else { claim.to_string() };
@@ -147,14 +159,14 @@ fn at_place(
         _ => None,
     });
     let setup = point.simulation.setup();
-    let mut aggregate = Aggregate::new(setup, &[], metrics);
+    let mut aggregate = Aggregate::new(setup, point.entry.metrics, metrics.chain(needed(point)));
     aggregate.add(outcome, setup);
     aggregate.learn_horizon(point.simulation.as_ref(), outcome.seed);
     let mut checks = Vec::new();
     for expectation in own().filter(|it| is_of_each_run(&it.claim, point)) {
         let of_the_run = Expectation { points: vec![0], ..expectation.clone() };
         let (evaluation, mut found) =
-            evaluate_run(&of_the_run, std::slice::from_ref(point), &[&aggregate]);
+            evaluate_run(&of_the_run, (std::slice::from_ref(point), &[&aggregate]), &[]);
         // A metric that this run lacks is within any limit.
         let is_limit = matches!(expectation.claim, Claim::Metric { .. });
         checks.extend(

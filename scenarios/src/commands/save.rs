@@ -133,9 +133,9 @@ pub(super) fn scenario(
         }
     }
     root["append"] = plain(&added);
-    // A file does not get the further seeds that a command may get.
-    let derived =
-        Some(&first.seeds).filter(|it| names.is_some() && **it != scenario::DEFAULT_SEEDS);
+    // A file does not get the further seeds that a command may get. A review chooses its own.
+    let has_derived = names.is_some() && first.points[0].failure_in_review().is_none();
+    let derived = Some(&first.seeds).filter(|it| has_derived && **it != scenario::DEFAULT_SEEDS);
     seeds.or(derived).into_iter().for_each(|seeds| root["seeds"] = json!(seeds.to_string()));
     let mut text = text(&root);
     for (place, axis) in

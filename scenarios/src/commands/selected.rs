@@ -59,7 +59,7 @@ pub(super) fn folder(
 
     let finished =
         Finished { plan: &plan, recipe: &recipe, folder: &folder, gathered: &gathered, jobs };
-    let ending = EndingArgs { no_fail: false, no_figures: true, shrink: false };
+    let ending = EndingArgs { no_figures: true, shrink: false };
     // For programs, a conclusion writes the folder and prints nothing until it is drawn.
     conclude(&finished, ending, Format::Json, &mut Terminal::new(Volume::Quiet))?;
     Ok(folder.dir().to_owned())

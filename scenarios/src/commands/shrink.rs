@@ -50,7 +50,7 @@ pub(crate) fn shrink(
     let rules = shrink::Rules {
         work: None,
         fixed: &shrink::of_system(&point, false),
-        expected: &shrink::expected_at(&scenario.expectations, place),
+        expected: &shrink::expected_at(&scenario.expectations, place, &point),
         is_known: &|_, _| false,
         progress: &|shrunk| terminal.note(&told(&shrunk.after, shrunk.tries)),
         is_stopped: &|| stopped.load(std::sync::atomic::Ordering::Relaxed),

@@ -8,7 +8,6 @@ use crate::base::error::Error;
 use crate::base::pool::pool;
 use crate::base::terminal::{Terminal, plural};
 use crate::findings::evaluate::{undecidable, worst};
-use crate::findings::sweep::forgiven;
 use crate::load::scenario::{self, Scenario};
 use crate::output::answer::Summary;
 use crate::output::dry_run::Estimate;
@@ -69,7 +68,7 @@ pub(crate) fn sweep(
             if !terminal.has_results() =>
         {
             let plan = Plan::new(scenario::reopen(&scenarios, &edits, false)?.0, Some(seeds))?;
-            match answer_alone(plan, args, jobs, terminal)? {
+            match answer_alone(plan, jobs, terminal)? {
                 0 => Err(error),
                 code => {
                     terminal.warn(&format!("error: {error}"));
@@ -85,12 +84,7 @@ pub(crate) fn sweep(
 const MOST_UNSTORED: u64 = 10_000;
 
 /// Makes the runs in memory, and tells their verdict.
-fn answer_alone(
-    plan: Plan,
-    args: &SweepArgs,
-    jobs: usize,
-    terminal: &mut Terminal,
-) -> Result<u8, Error> {
+fn answer_alone(plan: Plan, jobs: usize, terminal: &mut Terminal) -> Result<u8, Error> {
     let (study, stopped) = (Study::new(plan), interruption());
     let runs = study.run(&Runner { stopped: &stopped, ..Runner::new(jobs, terminal) }, &mut ())?;
     let results = study.judge(&runs);
@@ -98,7 +92,7 @@ fn answer_alone(
         screen::sweep::of_test(findings, &Summary::of(findings)).print(terminal)?;
     }
     let code = worst(results.findings.iter().map(|findings| findings.status.code()));
-    Ok(forgiven(code, args.ending.no_fail))
+    Ok(terminal.exit_code(code))
 }
 
 /// Makes the runs in the folder of the plan, or in the one that is `resumed`, and tells their verdict.

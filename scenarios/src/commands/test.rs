@@ -22,8 +22,8 @@ use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::Terminal;
 use crate::debug::export::mermaid;
 use crate::findings::evaluate::{Answer, worst};
-use crate::findings::sweep::forgiven;
 use crate::formats::input::listed;
+use crate::load::point::Point;
 use crate::load::scenario::{self, selection};
 use crate::load::{case, catalog};
 use crate::output::dry_run::Estimate;
@@ -34,6 +34,7 @@ use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
 use crate::runs::results::{self, ENGINE, Folder, Lock, RESULTS};
 use crate::study::Study;
+use crate::study::further::FIRST_SEEDS;
 use crate::study::run::Runner;
 use crate::testing::machines::{self, Searched};
 
@@ -82,7 +83,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
         !machines::is_searched(plan) || plan.points[0].document().get(key::EXPECT.path).is_some()
     });
     let (studies, details): (Vec<Study>, Vec<Details>) =
-        planned.into_iter().map(|(plan, details)| (Study::new(plan), details)).unzip();
+        planned.into_iter().map(|(plan, details)| (Study::of_scenario(plan), details)).unzip();
     let plans: Vec<&Plan> = studies.iter().map(|study| &study.plan).collect();
     let (mut suites, mut wordings) = (Vec::new(), Vec::new());
     let mut single = None;
@@ -136,7 +137,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
     // The code also counts what no single scenario has: a curve without a peak, and scenarios that did not start.
     let of_scenarios = wordings.iter().map(|wording| wording.summary.status);
     let status = Status::of_all(of_scenarios.chain(Status::of_code(code)));
-    let code = forgiven(code, args.no_fail);
+    let code = terminal.exit_code(code);
     let count = |wanted: fn(Answer) -> bool| suites.iter().filter(|s| wanted(s.answer())).count();
     let passed = count(|answer| answer == Answer::Holds);
     let failed = count(|answer| matches!(answer, Answer::Broken(_)));
@@ -281,10 +282,19 @@ fn load_all(args: &TestArgs, terminal: &Terminal) -> Result<(Vec<Plan>, Sources)
         honoured::TEST.note_others(&scenario, terminal);
         super::warn_of_memory(&scenario, terminal);
         super::machines::admit(&scenario.points)?;
-        let seeds = args.seeds.clone().or_else(|| args.quick.then(|| scenario.seeds.tenth()));
+        let seeds = match &args.seeds {
+            None if has_open_seeds(&scenario.points[0]) => Some(FIRST_SEEDS),
+            None if args.quick => Some(scenario.seeds.tenth()),
+            seeds => seeds.clone(),
+        };
         plans.push(Plan::new(vec![scenario], seeds)?);
     }
     Ok((plans, sources))
+}
+
+/// Whether a point is a case of a saved review that names no seeds, and so gets those of the review.
+fn has_open_seeds(point: &Point) -> bool {
+    point.failure_in_review().is_some() && !point.has(key::SEEDS)
 }
 
 /// Reads all scenarios, and finds the loads of their curves.
@@ -479,7 +489,10 @@ fn one(
     let mut tables = (plan, folder.map(|folder| Tables::begin(plan, folder)).transpose()?);
 
     let watch = Stopwatch::start();
-    let runs = study.run(runner, &mut tables)?;
+    let mut runs = study.run(runner, &mut tables)?;
+    if plan.seeds == FIRST_SEEDS && has_open_seeds(&plan.points[0]) {
+        study.run_further(runner, &mut runs)?;
+    }
     let seconds = watch.seconds();
 
     let results = study.judge(&runs);

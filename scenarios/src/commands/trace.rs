@@ -102,7 +102,7 @@ pub(crate) fn trace(
     }
     if wants_story {
         let mut run = run;
-        run.outcome = judged(run.outcome, &expected_at(&scenario.expectations, place));
+        run.outcome = judged(run.outcome, &expected_at(&scenario.expectations, place, &point));
         let explained = run.excerpt(&point)?;
         let (mut screen, window) =
             super::screen::story::screen(&point, &run.outcome, &explained, terminal.is_verbose());

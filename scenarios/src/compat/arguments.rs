@@ -105,7 +105,6 @@ released! {
         #[arg(long, value_name = "FILE", value_parser = working::picture)] chart (cfg(feature = "charts")): Option<PathBuf>,
     } []
     #[derive(Copy)] EndingArgs {
-        #[arg(long)] no_fail: bool,
         #[arg(long)] no_figures: bool,
         #[arg(long)] shrink: bool,
     } []
@@ -132,7 +131,7 @@ released! {
         history: PathBuf,
         #[arg(long, value_enum, default_value_t = Model::Register)] model: Model,
         #[arg(long = "as", value_enum, default_value = "jepsen")] dialect: Dialect,
-        #[arg(long, value_parser = ["read-committed", "snapshot-isolation", "serializable", "strict-serializable"])] isolation: Option<String>,
+        #[arg(long, value_parser = ["read-uncommitted", "read-committed", "snapshot-isolation", "serializable", "strict-serializable"])] isolation: Option<String>,
         #[arg(long, default_value_t = 10_000_000)] states: usize,
     } []
     FrontierArgs {
@@ -156,7 +155,6 @@ released! {
         #[command(flatten)] laid: OverArgs,
         #[command(flatten)] threads: ThreadArgs,
         #[arg(short, long, value_name = "DIR")] out: Option<PathBuf>,
-        #[arg(long)] no_fail: bool,
         #[arg(long, value_name = "FILE")] junit: Option<PathBuf>,
         #[arg(long, requires = "junit")] xunit: bool,
         #[arg(long)] github: bool,

@@ -31,6 +31,8 @@ pub struct Cli {
     pub verbose: bool,
     #[arg(long, global = true, value_enum, default_value_t = Color::Auto)]
     pub color: Color,
+    #[arg(long, global = true)]
+    pub no_fail: bool,
 }
 
 macro_rules! commands {
@@ -86,8 +88,10 @@ pub fn command() -> clap::Command {
 
 /// Does what the command line asks and returns the exit code.
 pub fn run(cli: Cli) -> u8 {
-    let (_scope, Cli { command, format, quiet, verbose, color }) = (CommandScope::begin(), cli);
-    let invocation = Invocation { command: convert(&command), format, quiet, verbose, color };
+    let (_scope, Cli { command, format, quiet, verbose, color, no_fail }) =
+        (CommandScope::begin(), cli);
+    let invocation =
+        Invocation { command: convert(&command), format, quiet, verbose, color, no_fail };
     let mut terminal = prepare(&invocation);
     invocation.run(&mut terminal).unwrap_or_else(|error| tell(&error, &terminal))
 }

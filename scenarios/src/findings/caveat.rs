@@ -13,7 +13,6 @@ use sim_core::time::{Duration, DurationRange};
 
 use super::columns::{self, LONGEST_WAIT, lacks_worst_failover};
 use super::estimate::Estimate;
-use super::judged::properties;
 use super::loss;
 use crate::base::diagnostic::clean;
 use crate::base::lists::push_new;
@@ -56,10 +55,6 @@ pub(crate) enum Caveat {
     UnlikeVersions {
         sides: Vec<[String; 2]>,
     },
-    /// Voters have a veto, and the rule does not count it.
-    IgnoredVeto {
-        rule: String,
-    },
     /// All servers have the same election timeout, so their votes may split again and again.
     ConstantTimeout {
         timeout: DurationRange,
@@ -88,14 +83,6 @@ pub(crate) enum Caveat {
     },
     /// The nodes are real programs, whose instructions take no virtual time.
     InstantComputing,
-    /// A limit is met, but only under the choices that were assumed in place of these.
-    Untried {
-        choices: Vec<String>,
-    },
-    /// A limit is met because no vote of the Sentinels has split, which costs so many milliseconds.
-    UnseenSplit {
-        millis: u64,
-    },
     /// A limit of the user's is met by any harm that is large enough.
     HarmlessBound {
         #[serde(skip)]
@@ -110,8 +97,6 @@ pub(crate) enum Caveat {
         met: Duration,
         longest: Duration,
     },
-    /// `gst` is "never".
-    LivenessUnchecked,
     /// More than one request in a hundred got no answer.
     Unanswered {
         answered: u64,
@@ -122,15 +107,6 @@ pub(crate) enum Caveat {
         #[serde(skip)]
         worst: (u64, u64, String),
     },
-    /// An entry of `[[fault]]` changed nothing at some points: `idle` of the `faults` that it stands for.
-    IdleFault {
-        entry: usize,
-        fault: String,
-        first: Option<String>,
-        points: usize,
-        idle: usize,
-        faults: usize,
-    },
     /// Nodes crash, and their syncs take no time.
     InstantDisks,
     /// Writes were lost, and the nodes that crash acknowledge them so long before they sync them; `None` if they never do.
@@ -139,12 +115,6 @@ pub(crate) enum Caveat {
     },
     /// Every run had faults outside the fault model.
     OutsideAssumptions,
-    /// A guaranteed property was checked in fewer than nine runs of ten.
-    RarelyChecked {
-        property: &'static str,
-        checked: u64,
-        runs: u64,
-    },
     /// The intervals of the lowest and the highest row overlap.
     MayBeChance {
         metric: &'static str,
@@ -186,16 +156,8 @@ pub(crate) enum Caveat {
 impl Caveat {
     /// Whether it says how far a limit that is met reaches, and so belongs right below that.
     pub(crate) const fn is_of_limit(&self) -> bool {
-        matches!(self, Self::Untried { .. } | Self::UnseenSplit { .. } | Self::HarmlessBound { .. })
+        matches!(self, Self::HarmlessBound { .. })
     }
-}
-
-fn rule_without_veto(point: &Point) -> Option<String> {
-    let config = (point.entry.name == "voting")
-        .then(|| serde_json::to_value(point.simulation.config()))?
-        .ok()?;
-    let rule = config["rule"].as_str().filter(|rule| !rule.contains("veto("))?;
-    config["voters"]["veto"].get(0).map(|_| rule.to_owned())
 }
 
 fn constant_timeout(point: &Point) -> Option<DurationRange> {
@@ -270,9 +232,6 @@ pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Ve
         for setting in &point.allowed {
             let (scenario, setting) = (clean(&point.scenario), setting.clone());
             push_new(&mut all, Caveat::UnsafeSetting { scenario, setting });
-        }
-        if let Some(rule) = rule_without_veto(point) {
-            push_new(&mut all, Caveat::IgnoredVeto { rule });
         }
         if let Some(timeout) = constant_timeout(point) {
             push_new(&mut all, Caveat::ConstantTimeout { timeout });
@@ -354,54 +313,17 @@ pub(super) fn long_waits(
     Some(Caveat::LongWaits { wait: Duration::from_millis(wait as u64), place: labels.at(at) })
 }
 
-/// Faults that cannot show what they are meant to. A profile of which some faults had an effect counts only
-/// with `in_part`.
-pub(crate) fn of_faults(plan: Section<'_>, aggregates: &[Aggregate], in_part: bool) -> Vec<Caveat> {
-    let (mut all, labels) = (Vec::new(), std::cell::LazyCell::new(|| Labels::of(plan.points)));
-    for (index, (point, aggregate)) in plan.points.iter().zip(aggregates).enumerate() {
-        let faults = &point.simulation.setup().faults;
-        let entries: Vec<_> = point.places.iter().zip(faults).zip(&aggregate.bitten).collect();
-        for written in entries.chunk_by(|((one, _), _), ((other, _), _)| one == other) {
-            let ((&entry, spec), _) = written[0];
-            let idle = written.iter().filter(|(_, runs)| **runs == 0).count();
-            if aggregate.runs == 0 || idle == 0 || idle < written.len() && !in_part {
-                continue;
-            }
-            let faults = written.len();
-            let fault = if faults == 1 {
-                point.names().shown(&spec.fault.to_string())
-            } else {
-                "a profile".to_owned()
-            };
-            let known = all.iter_mut().find_map(|known| match known {
-                Caveat::IdleFault { entry: at, fault: what, points, idle, .. }
-                    if *at == entry && *what == fault =>
-                {
-                    Some((points, idle))
-                }
-                _ => None,
-            });
-            if let Some((points, most)) = known {
-                *points += 1;
-                *most = idle.max(*most);
-            } else {
-                let first = (plan.points.len() > 1).then(|| labels.get(index));
-                all.push(Caveat::IdleFault { entry, fault, first, points: 1, idle, faults });
-            }
-        }
-    }
-    if plan.points.iter().any(has_instant_disks) {
-        all.push(Caveat::InstantDisks);
-    }
-    all
+pub(super) fn instant_disks(points: &[Point]) -> Option<Caveat> {
+    points.iter().any(has_instant_disks).then_some(Caveat::InstantDisks)
 }
 
 /// Why a crash loses acknowledged writes even if their nodes return with their disks.
 pub(crate) fn unsynced_writes(point: &Point, aggregate: &Aggregate) -> Option<Caveat> {
-    if !loss::has_occurred(aggregate) {
-        return None;
-    }
+    loss::has_occurred(aggregate).then(|| missing_sync(point)).flatten()
+}
 
+/// The same for a run that is known to have lost a write.
+pub(crate) fn missing_sync(point: &Point) -> Option<Caveat> {
     let faults = point.simulation.setup().faults.iter();
     let mut returning = faults.filter(|spec| {
         matches!(spec.fault, Fault::Crash { .. }) && spec.lasts.is_some() && !loss::is_wipe(spec)
@@ -421,21 +343,10 @@ fn has_instant_disks(point: &Point) -> bool {
         && setup.faults.iter().any(crashes)
 }
 
-/// Guarantees that the runs hardly tested.
-pub(crate) fn of_guarantees(aggregates: &[Aggregate]) -> Vec<Caveat> {
-    let mut all = Vec::new();
-    if aggregates.iter().all(|it| it.exceeded == it.runs) && aggregates.iter().any(|it| it.runs > 0)
-    {
-        all.push(Caveat::OutsideAssumptions);
-    }
-    for (property, tested) in properties(aggregates) {
-        let checked = tested.kept + tested.broken;
-        let runs = checked + tested.not_judged;
-        if tested.promised && checked * 10 < runs * 9 {
-            all.push(Caveat::RarelyChecked { property, checked, runs });
-        }
-    }
-    all
+pub(super) fn outside_assumptions(aggregates: &[Aggregate]) -> Option<Caveat> {
+    let has_runs = aggregates.iter().any(|it| it.runs > 0);
+    let are_outside = aggregates.iter().all(|it| it.exceeded == it.runs);
+    (has_runs && are_outside).then_some(Caveat::OutsideAssumptions)
 }
 
 /// That even the lowest and the highest estimate of a metric may differ by chance alone.

@@ -31,12 +31,6 @@ pub(crate) struct Classes {
 }
 
 impl Classes {
-    /// The properties that leave a class undecided.
-    pub(crate) fn undecided(&self) -> Vec<&'static str> {
-        let property = |it| if let Standing::Undecided(name, _) = it { Some(name) } else { None };
-        [self.safety, self.liveness].into_iter().filter_map(property).collect()
-    }
-
     pub(crate) fn of(aggregates: &[Aggregate]) -> Self {
         let sum = |of: &dyn Fn(&Aggregate) -> u64| aggregates.iter().map(of).sum::<u64>();
         let [violated, stalled] =

@@ -75,6 +75,9 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
             Column::occasional("throughput", "throughput_per_s")
         });
     }
+    if point.entry.about.is_service && point.simulation.programs().is_some() {
+        columns.push(Column::occasional("failed operations", "ops_refused_count"));
+    }
     if point.entry.problem == "log"
         && !serde_json::json!(point.simulation.config())["empty_blocks"].is_null()
     {

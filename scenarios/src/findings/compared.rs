@@ -1,5 +1,6 @@
 //! What a comparison showed. It is computed once, and every output only formats it.
 
+use records::aggregate::Aggregate;
 use reports::stats::{CensoredSample, Proportion};
 use sim_core::checker::Class;
 use sim_core::outcome::{Metrics, Verdict};
@@ -8,6 +9,7 @@ use super::caveat::Caveat;
 use super::experience::{Experience, Extent, Fact};
 use super::guarantees::Guarantees;
 use super::harm::{Amount, meant, sizes};
+use super::loss::Loss;
 use super::outage::Waits;
 use super::ranking::{OVERLOADED, Ranking, Win, sample};
 use super::saturation::{Limit, expiring_timeout, limit};
@@ -61,6 +63,8 @@ pub(crate) struct Observed {
     /// What limits its first overloaded point, and the timeout that keeps expiring there.
     pub(crate) limit: Option<(Limit, Option<String>)>,
     waits: Vec<Waits>,
+    /// What each point can lose; empty if that is not known.
+    pub(crate) losses: Vec<Loss>,
     /// The harm that some run shows, whether or not its contract permits it.
     pub(crate) harms: Vec<Fact>,
     /// The safety properties that it guarantees and violated.
@@ -90,6 +94,7 @@ impl Observed {
             overloaded: overloaded.collect(),
             watches: points.iter().map(Watch::of).collect(),
             waits: points.iter().zip(aggregates).map(|(point, it)| Waits::of(point, it)).collect(),
+            losses: points.iter().zip(aggregates).filter_map(loss_of).collect(),
             harms: Experience::of(points, aggregates).harms,
             violated,
             stall: first_stall(points, side),
@@ -120,6 +125,10 @@ impl Observed {
             ..Self::default()
         }
     }
+}
+
+fn loss_of((point, aggregate): (&Point, &Aggregate)) -> Option<Loss> {
+    point.entry.about.is_service.then(|| Loss::of(point, aggregate))
 }
 
 /// A table of runs has no witnesses, so the run is repeated.
@@ -312,6 +321,13 @@ impl<'a> Compared<'a> {
             });
         }
         common
+    }
+
+    /// The sides that can lose acknowledged writes at some point.
+    pub(crate) fn lossy_sides(&self) -> Vec<usize> {
+        let loses =
+            |side: &usize| self.standings[*side].observed.losses.iter().any(|it| *it != Loss::None);
+        (0..self.sides.len()).filter(loses).collect()
     }
 
     /// The significant differences in a column.

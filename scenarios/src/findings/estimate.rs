@@ -37,7 +37,7 @@ pub(crate) struct Estimate {
 }
 
 /// Whether clients of a service could reach no working server until the end.
-pub(super) fn is_cut_off(point: &Point, aggregate: &Aggregate) -> bool {
+pub(crate) fn is_cut_off(point: &Point, aggregate: &Aggregate) -> bool {
     point.entry.about.is_service && aggregate.unjudged.contains_key("cut_off")
 }
 

@@ -9,7 +9,11 @@ mod enough;
 mod goals;
 mod limits;
 mod objectives;
+#[cfg(feature = "command-line")]
+pub(crate) mod open_cases;
 pub(crate) mod overturned;
+#[cfg(feature = "command-line")]
+pub(crate) mod owed;
 pub(crate) mod unjudged;
 pub(crate) mod watch;
 
@@ -105,6 +109,22 @@ pub(crate) enum Remedy {
     Horizon(Duration),
 }
 
+/// What a configuration [owes](crate::load::owed), and its runs have not shown.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Debt {
+    /// A run violated it.
+    Property,
+    /// The runs of an open case violated one.
+    Guarantee,
+    /// No run lost a write, but one could have.
+    Durability,
+    Recovery,
+    /// This property was checked too seldom.
+    Liveness(&'static str),
+    Load,
+    Effect,
+}
+
 /// What the runs of one point show of a claim. [`Cell::found`] is its text.
 #[derive(Clone, PartialEq, Debug)]
 pub(crate) struct Found {
@@ -116,11 +136,23 @@ pub(crate) struct Found {
     pub(crate) remedy: Option<Remedy>,
     /// The known differences that leave it open.
     pub(crate) doubt: Option<crate::systems::difference::Doubt>,
+    /// Set if the runs of the point kept their guarantees. The note is then a whole statement.
+    pub(crate) debt: Option<Debt>,
+    /// The words of the open case that it is about, unless that is the point as it is written.
+    pub(crate) case: Option<String>,
 }
 
 impl Found {
     fn new(answer: Answer, note: impl Into<String>) -> Self {
-        Self { answer, value: None, note: note.into(), remedy: None, doubt: None }
+        Self {
+            answer,
+            value: None,
+            note: note.into(),
+            remedy: None,
+            doubt: None,
+            debt: None,
+            case: None,
+        }
     }
 
     fn of_value(answer: Answer, value: f64) -> Self {
@@ -178,32 +210,54 @@ pub(crate) fn breakdown<'a>(
 
 /// Judges an expectation on the points of its scenario, one fold each.
 pub fn evaluate(expectation: &Expectation, aggregates: &[&Aggregate]) -> Evaluation {
-    evaluate_in_detail(expectation, &[], aggregates, &[]).0
+    let found = |at| of_point(&expectation.claim, at, (&[], aggregates), &[]);
+    evaluate_in_detail(expectation, aggregates, found).0
 }
 
-/// The same, with the data behind each cell. With `points`, limits on recovery also count what no run can show.
-/// `sought` is for a command that looks for some verdicts at each point, which are then no failure.
+/// What the runs of the point `at` show of a claim. With `points`, that also counts what no run can show. `sought` is
+/// for a command that looks for some verdicts, which are then no failure.
+pub(crate) fn of_point(
+    claim: &Claim,
+    at: usize,
+    (points, aggregates): (&[Point], &[&Aggregate]),
+    sought: &[Verdict],
+) -> Found {
+    let aggregate = aggregates[at];
+    let mut found = match claim {
+        Claim::Sound { waived } => {
+            at_point(&Claim::Sound { waived: [&waived[..], sought].concat() }, aggregate)
+        }
+        claim => at_point(claim, aggregate),
+    };
+    let Some(point) = points.get(at) else { return found };
+    found = objectives::corrected(found, claim, point, aggregate);
+    found = blind::corrected(found, claim, point, aggregate);
+    found = goals::corrected(found, claim, point, aggregate);
+    found = overturned::corrected(found, claim, point, aggregate);
+    #[cfg(feature = "command-line")]
+    {
+        found = owed::corrected(found, claim, at, (points, aggregates));
+    }
+    found
+}
+
+/// A key that grows with the value that was found, if the claim has only an upper limit.
+pub(crate) fn excess(claim: &Claim, found: &Found) -> u64 {
+    match (claim, found.value) {
+        (Claim::Metric { min: None, .. }, Some(value)) => value.max(0.0).to_bits(),
+        _ => 0,
+    }
+}
+
+/// Judges an expectation, given what is found at each of its points. Also returns that.
 pub(crate) fn evaluate_in_detail(
     expectation: &Expectation,
-    points: &[Point],
     aggregates: &[&Aggregate],
-    sought: &[Vec<Verdict>],
+    found_at: impl Fn(usize) -> Found,
 ) -> (Evaluation, Vec<Found>) {
     let (mut cells, mut details) = (Vec::new(), Vec::new());
     for &point in &expectation.points {
-        let mut found = match (&expectation.claim, sought.get(point)) {
-            (Claim::Sound { waived }, Some(sought)) => {
-                let waived = [&waived[..], sought].concat();
-                at_point(&Claim::Sound { waived }, aggregates[point])
-            }
-            (claim, _) => at_point(claim, aggregates[point]),
-        };
-        if let Some(settings) = points.get(point) {
-            found = objectives::corrected(found, &expectation.claim, settings, aggregates[point]);
-            found = blind::corrected(found, &expectation.claim, settings, aggregates[point]);
-            found = goals::corrected(found, &expectation.claim, settings, aggregates[point]);
-            found = overturned::corrected(found, &expectation.claim, settings, aggregates[point]);
-        }
+        let found = found_at(point);
         cells.push(Cell { point, answer: found.answer, found: found.text() });
         details.push(found);
     }

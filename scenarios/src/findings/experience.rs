@@ -90,6 +90,11 @@ pub(crate) enum Fact {
         /// The milliseconds between two requests, if a whole outage may lie between them.
         long_pause: Option<f64>,
     },
+    /// So many operations of real programs failed under faults, of `all`.
+    Errors {
+        failed: u64,
+        all: u64,
+    },
     Figure {
         figure: Figure,
         range: Range,
@@ -330,6 +335,7 @@ impl Experience {
                         apart,
                         long_pause: runs.points.iter().find_map(|it| Watch::of(it).long_pause()),
                     });
+                    self.figures.extend(runs.errors());
                     if !is_quiet {
                         return;
                     }
@@ -452,6 +458,17 @@ impl Runs<'_> {
         }
         let is_open_loop = workload.rate.is_some() || !workload.operations.is_empty();
         (share > 0.01).then_some(Unserved::Unanswered { share: is_open_loop.then_some(share) })
+    }
+
+    /// An outage does not show failures that alternate with successes.
+    fn errors(self) -> Option<Fact> {
+        let (mut failed, mut all) = (0, 0);
+        for Aggregate { requests, .. } in self.aggregates {
+            failed += requests.refused + requests.unanswered;
+            all += requests.answered + requests.unanswered;
+        }
+        let has_programs = self.points.iter().all(|point| point.simulation.programs().is_some());
+        (has_programs && failed > 0).then_some(Fact::Errors { failed, all })
     }
 
     /// The outage of some configurations; `None` if it was not measured.

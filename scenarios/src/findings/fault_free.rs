@@ -19,7 +19,7 @@ const EVENTS: u64 = 20_000;
 const EVENTS_OF_PAIR: u64 = 400;
 
 /// Whether anything but its load can keep the answers of a point away.
-pub(super) fn has_faults(point: &Point) -> bool {
+pub(crate) fn has_faults(point: &Point) -> bool {
     let setup = point.simulation.setup();
     !setup.faults.is_empty()
         || !setup.network.loss.is_never()

@@ -25,21 +25,16 @@ pub(crate) struct Held<'a> {
     pub(crate) status: Status,
 }
 
-/// The verdict of a comparison with limits.
+/// The verdict of a comparison.
 pub(crate) struct Gate<'a> {
     pub(crate) limits: Vec<Held<'a>>,
     /// The status of each side's own runs. Figures of runs that failed are no evidence for a limit.
     pub(crate) sides: Vec<Status>,
-    /// Whether there is a limit, or `--fail-on status`. Otherwise a comparison only reports.
-    pub(crate) counts: bool,
 }
-
-/// The value of `--fail-on` that limits no change, but lets the status of the sides decide the exit code.
-pub(crate) const STATUS: &str = "status";
 
 impl<'a> Gate<'a> {
     pub(crate) fn of(
-        (thresholds, counts): (&'a [Threshold], bool),
+        thresholds: &'a [Threshold],
         (compared, statuses): (&Compared<'_>, Vec<Status>),
         rows: &'a [Row],
     ) -> Self {
@@ -71,16 +66,12 @@ impl<'a> Gate<'a> {
                 }
             }
         }
-        Self { limits, sides: statuses, counts }
+        Self { limits, sides: statuses }
     }
 
     pub(crate) fn status(&self) -> Status {
         let of_limits = self.limits.iter().map(|held| held.status);
         Status::of_all(of_limits.chain(self.sides.iter().copied()))
-    }
-
-    pub(crate) fn exit_code(&self) -> u8 {
-        if self.counts { self.status().code() } else { 0 }
     }
 }
 

@@ -95,18 +95,14 @@ pub(crate) fn find(plan: &Plan, edits: &[Edits], budget: &mut Budget) -> Vec<Ign
 
 /// The scenarios of a plan without one argument; `None` if they need it.
 fn reload(plan: &Plan, edits: &[Edits], argument: &Edit) -> Option<Vec<Scenario>> {
-    let read = |place: usize, timing: Option<Edit>| {
+    let read = |place: usize| {
         let mut edits = edits[place].clone();
         edits.set.retain(|it| it != argument);
         edits.over.retain(|it| it != argument);
-        edits.set.extend(timing);
         scenario::reopen(&[plan.scenarios[place].recorded()], &edits, false)
             .map(|(mut scenarios, _)| scenarios.remove(0))
     };
-    let all: Result<Vec<Scenario>, _> = (0..edits.len()).map(|at| read(at, None)).collect();
-    let mut scenarios = all.ok()?;
-    scenario::share_timing(&mut scenarios, |place, _, timing| read(place, Some(timing))).ok()?;
-    Some(scenarios)
+    (0..edits.len()).map(|place| read(place).ok()).collect()
 }
 
 /// Each point of the plan that the setting changes, with the same point without it. `None` if one has no such twin.

@@ -43,7 +43,7 @@ pub(crate) mod harm;
 #[cfg(feature = "command-line")]
 pub(crate) mod outage;
 #[cfg(feature = "command-line")]
-mod fault_free;
+pub(crate) mod fault_free;
 #[cfg(feature = "command-line")]
 pub(crate) mod typical;
 #[cfg(feature = "command-line")]

@@ -39,7 +39,8 @@ pub(crate) fn keeps_up(point: &Point, aggregate: &Aggregate) -> Option<Option<bo
     }
     let carried = carries(point, aggregate);
     // An operation of a real program can fail for any reason, such as a conflict of transactions.
-    let has_errors = point.simulation.programs().is_some() && aggregate.requests.refused > 0;
+    let may_refuse = || point.simulation.programs().is_some() || point.has_conditional_writes();
+    let has_errors = aggregate.requests.refused > 0 && may_refuse();
     let is_undisturbed = setup.faults.is_empty() && !is_lossy && !has_stalled && !has_errors;
     if point.entry.about.is_service && is_undisturbed {
         return Some(carried);

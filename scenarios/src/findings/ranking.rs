@@ -70,7 +70,7 @@ pub(crate) struct Ranking {
     pub(crate) columns: Vec<Measured>,
     /// Of each side against each earlier one; corrected together, for all columns, points and pairs of sides.
     rows: Vec<Row>,
-    /// The columns that are not ranked because they are totals over runs of unequal length.
+    /// The columns that are not ranked because they depend on the length of the runs, which differs.
     pub(crate) unequal_totals: Vec<usize>,
 }
 
@@ -88,6 +88,16 @@ pub(crate) const ENOUGH_PAIRS: usize = 20;
 
 /// The metrics that grow with the length of a run.
 const TOTALS: [&str; 3] = ["msgs_count", "msgs_per_node_ratio", "bytes_sent"];
+
+/// Those that improve with each second of load after a fault.
+const DILUTED: [&str; 4] =
+    ["decide_p99_ms", "decide_mean_ms", "availability_ratio", "in_time_ratio"];
+
+/// Whether a metric of these sides depends on how long they run.
+fn follows_length(metric: &str, firsts: &[Option<Point>]) -> bool {
+    let has_faults = firsts.iter().flatten().any(|it| !it.simulation.setup().faults.is_empty());
+    TOTALS.contains(&metric) || has_faults && DILUTED.contains(&metric)
+}
 
 /// The key of the workload that gives the sides runs of unequal length, if there is one.
 pub(crate) fn unequal_length(sides: &[Side]) -> Option<&'static str> {
@@ -202,8 +212,9 @@ impl Ranking {
                 all.push(Measured { column, stat, cells });
             }
         }
-        let is_unequal =
-            |it: &Measured| TOTALS.contains(&it.column.metric) && unequal_length(sides).is_some();
+        let is_unequal = |it: &Measured| {
+            follows_length(it.column.metric, firsts) && unequal_length(sides).is_some()
+        };
         let unequal_totals = (0..all.len()).filter(|at| is_unequal(&all[*at])).collect();
         let ranked = all.iter().filter(|it| {
             !is_unequal(it) && !matches!(meaning(it.column.metric).better, Better::Neither(_))

@@ -12,9 +12,8 @@ use crate::systems::runs::Runs;
 
 pub(crate) fn runs<'a>(point: &'a Point, aggregate: Option<&Aggregate>) -> Runs<'a> {
     let mut runs = Runs::new(point.simulation.as_ref(), &point.derived.server_file, aggregate);
-    // The label of a case of a review.
-    let failure = point.param("failure");
-    let mut failures = failure.iter().filter_map(|it| it.as_str()).flat_map(|it| it.split('/'));
+    let failure = point.failure_in_review();
+    let mut failures = failure.iter().flat_map(|it| it.split('/'));
     runs.is_of_zone = failures.any(|it| ["zone", "cut", "zone-cut"].contains(&it));
     if point.entry.problem == "register" {
         runs.without_quorum = without_quorum_millis(point);

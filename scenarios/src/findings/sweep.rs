@@ -10,17 +10,19 @@ use super::columns::has_truth;
 use super::estimate::{self, Estimate, is_cut_off};
 use super::failure::Failure;
 use super::harm::has_default;
-use super::judged::properties;
 use super::overload::{is_overloaded, keeps_up};
 use super::untested::{self, Untested};
 use crate::base::diagnostic::clean;
 use crate::base::key;
+use crate::base::lists::push_new;
 use crate::base::status::Status;
+use crate::findings::evaluate::open_cases::{self, Tried};
 use crate::findings::evaluate::watch::Watched;
-use crate::findings::evaluate::{self, Answer, Evaluation, Found, evaluate_in_detail};
-use crate::load::expect::{Claim, Expectation, RPO, Share, Stat};
+use crate::findings::evaluate::{
+    self, Answer, Debt, Evaluation, Found, evaluate_in_detail, excess,
+};
+use crate::load::expect::{Claim, Expectation, RPO, Stat};
 use crate::load::label::Labels;
-use crate::load::open::{costly_split, untried};
 use crate::load::point::Point;
 use crate::runs::backlog::are_many;
 use crate::runs::plan::Section;
@@ -72,10 +74,6 @@ pub(crate) enum Conclusion {
     Interrupted,
     /// Nothing failed, but an event that the use case requires did not occur at this point.
     NotTested(usize, Untested),
-    /// Nothing failed, but fewer than half of the runs could check a guarantee of liveness.
-    LivenessUndecided {
-        property: &'static str,
-    },
 }
 
 /// Who was not served although every run passed.
@@ -113,25 +111,11 @@ pub(crate) struct Check<'a> {
 impl Check<'_> {
     /// Whether it says no more than that no guarantee is violated.
     pub(crate) fn is_usual(&self) -> bool {
-        matches!(
-            self.claim,
-            Claim::Sound { .. }
-                | Claim::Promises { .. }
-                | Claim::Property { holds: true, .. }
-                | Claim::Verdict { verdict: Verdict::Pass, share: Share::All }
-        )
+        self.claim.is_of_pass() || matches!(self.claim, Claim::Property { holds: true, .. })
     }
 
     const fn is_broken(&self) -> bool {
         matches!(self.answer, Answer::Broken(_))
-    }
-}
-
-/// A key that grows with the value that was found, if the claim has only an upper limit.
-fn excess(claim: &Claim, found: &Found) -> u64 {
-    match (claim, found.value) {
-        (Claim::Metric { min: None, .. }, Some(value)) => value.max(0.0).to_bits(),
-        _ => 0,
     }
 }
 
@@ -140,19 +124,23 @@ pub(crate) fn least_pass_rate(runs: u64) -> f64 {
     Proportion { hits: runs, total: runs }.ends().0
 }
 
-/// The exit code under `--no-fail`, where expectations do not count.
-pub(crate) const fn forgiven(code: u8, no_fail: bool) -> u8 {
-    if no_fail && matches!(code, 10 | 11 | 12 | 20) { 0 } else { code }
-}
-
 /// Evaluates an expectation on a single run. That it violates nothing says little if some run is to.
 pub(crate) fn evaluate_run(
     expectation: &Expectation,
-    points: &[Point],
-    aggregates: &[&Aggregate],
+    (points, aggregates): (&[Point], &[&Aggregate]),
+    cases: &[Tried],
 ) -> (Evaluation, Vec<Found>) {
-    let (mut evaluation, found) = evaluate_in_detail(expectation, points, aggregates, &[]);
-    if expectation.claim.is_control() && evaluation.answer != Answer::Holds {
+    let claim = &expectation.claim;
+    let (mut evaluation, found) = evaluate_in_detail(expectation, aggregates, |at| {
+        let mut found = evaluate::of_point(claim, at, (points, aggregates), &[]);
+        // What other runs could lose is no fact about this one.
+        if found.debt == Some(Debt::Durability) {
+            found = evaluate::of_point(claim, at, (&[], aggregates), &[]);
+        }
+        let is_limit = matches!(claim, Claim::Metric { .. });
+        if is_limit { open_cases::corrected(found, claim, cases) } else { found }
+    });
+    if claim.is_control() && evaluation.answer != Answer::Holds {
         evaluation.answer = Answer::Open;
     }
     (evaluation, found)
@@ -161,18 +149,23 @@ pub(crate) fn evaluate_run(
 impl<'a> Findings<'a> {
     /// Evaluates the runs of a plan, given one aggregate for each point.
     pub(crate) fn of(plan: Section<'a>, aggregates: &'a [Aggregate]) -> Self {
-        Self::seeking(plan, aggregates, &[])
+        Self::seeking(plan, aggregates, &[], &[])
     }
 
-    /// The same for a command that looks for some verdicts at each point of one scenario.
+    /// The same with the open `cases` of each point, for a command that may look for some verdicts at each.
     pub(crate) fn seeking(
         plan: Section<'a>,
         aggregates: &'a [Aggregate],
+        cases: &[Vec<Tried>],
         sought: &[Vec<Verdict>],
     ) -> Self {
-        assert!(sought.is_empty() || plan.scenarios.len() == 1, "points are numbered by scenario");
-        let mut findings = Self::with(plan, aggregates, |expectation, points, aggregates| {
-            evaluate_in_detail(expectation, points, aggregates, sought)
+        let mut findings = Self::with(plan, aggregates, |expectation, first, runs| {
+            evaluate_in_detail(expectation, runs.1, |at| {
+                let sought = sought.get(first + at).map_or(&[][..], Vec::as_slice);
+                let cases = cases.get(first + at).map_or(&[][..], Vec::as_slice);
+                let found = evaluate::of_point(&expectation.claim, at, runs, sought);
+                open_cases::corrected(found, &expectation.claim, cases)
+            })
         });
         findings.require_events();
         findings
@@ -183,10 +176,9 @@ impl<'a> Findings<'a> {
         for (at, (point, aggregate)) in self.plan.points.iter().zip(self.aggregates).enumerate() {
             let Some(untested) = untested::of(point, aggregate) else { continue };
             self.statuses[at] = self.statuses[at].max(Status::Undecided);
-            if matches!(
-                self.conclusion,
-                Conclusion::Pass | Conclusion::Partial(_) | Conclusion::LivenessUndecided { .. }
-            ) {
+            if matches!(self.conclusion, Conclusion::Pass | Conclusion::Partial(_))
+                || self.conclusion == Conclusion::Undecided && self.debt().is_some()
+            {
                 self.conclusion = Conclusion::NotTested(at, untested);
                 self.status = self.status.max(Status::Undecided);
             }
@@ -194,14 +186,15 @@ impl<'a> Findings<'a> {
     }
 
     /// The same for a single run.
-    pub(crate) fn of_run(plan: Section<'a>, aggregates: &'a [Aggregate]) -> Self {
-        Self::with(plan, aggregates, evaluate_run)
+    pub(crate) fn of_run(plan: Section<'a>, aggregates: &'a [Aggregate], cases: &[Tried]) -> Self {
+        Self::with(plan, aggregates, |expectation, _, runs| evaluate_run(expectation, runs, cases))
     }
 
+    /// `evaluate` gets the number of the first point of the scenario, and its points with their runs.
     fn with(
         plan: Section<'a>,
         aggregates: &'a [Aggregate],
-        evaluate: impl Fn(&Expectation, &[Point], &[&Aggregate]) -> (Evaluation, Vec<Found>),
+        evaluate: impl Fn(&Expectation, usize, (&[Point], &[&Aggregate])) -> (Evaluation, Vec<Found>),
     ) -> Self {
         let (mut evaluations, mut details) = (Vec::new(), Vec::new());
         for (index, scenario) in plan.scenarios.iter().enumerate() {
@@ -210,7 +203,7 @@ impl<'a> Findings<'a> {
             let (evaluated, found): (Vec<_>, Vec<_>) = scenario
                 .expectations
                 .iter()
-                .map(|it| evaluate(it, &plan.points[range.clone()], &own))
+                .map(|it| evaluate(it, range.start, (&plan.points[range.clone()], &own)))
                 .unzip();
             evaluations.push(evaluated);
             details.push(found);
@@ -308,6 +301,11 @@ impl<'a> Findings<'a> {
         self.checks.first().filter(|check| check.answer != Answer::Holds)
     }
 
+    /// What that check lacks, if the runs kept their guarantees.
+    pub(crate) fn debt(&self) -> Option<Debt> {
+        self.unmet()?.found.debt
+    }
+
     /// The independent trials behind a limit on every run that is met. Points share their seeds, so their runs do not add
     /// up, and a run without a value is no trial.
     pub(crate) fn trials(&self, check: &Check<'_>) -> Option<u64> {
@@ -348,7 +346,7 @@ impl<'a> Findings<'a> {
 
     /// The number of the run with the worst value of the limit that is not met, if that is what the sweep lacks.
     pub(crate) fn worst_run(&self) -> Option<u64> {
-        let check = self.unmet()?;
+        let check = self.unmet().filter(|check| check.found.case.is_none())?;
         let Claim::Metric { metric, .. } = check.claim else { return None };
         self.estimate(check.point, metric.name)?.run
     }
@@ -373,7 +371,10 @@ impl<'a> Findings<'a> {
             (Some((text, _)), None) => return Conclusion::KnownFailure(clean(text)),
             _ => {}
         }
-        let is_violated = self.unmet().is_some_and(|check| check.is_broken() && check.is_usual());
+        let is_violated = self.debt().is_none()
+            && self
+                .unmet()
+                .is_some_and(|it| it.is_broken() && it.is_usual() && it.found.case.is_none());
         if is_violated && !self.failed.is_empty()
             || self.status >= Status::Panicked && !self.failed.is_empty()
         {
@@ -388,8 +389,7 @@ impl<'a> Findings<'a> {
         if !self.failed.is_empty() || self.count(Verdict::Pass) == 0 {
             return Conclusion::ExpectedFailure;
         }
-        let partial = self.unserved().map(Conclusion::Partial);
-        partial.or_else(|| undecided_liveness(self.aggregates)).unwrap_or(Conclusion::Pass)
+        self.unserved().map_or(Conclusion::Pass, Conclusion::Partial)
     }
 
     fn unserved(&self) -> Option<Unserved> {
@@ -437,21 +437,9 @@ impl<'a> Findings<'a> {
                 matches!(*claim, Claim::Metric { metric: own, min, max, .. }
                     if own.name == metric.name && if watched == Watched::Availability { min } else { max }.is_some())
             };
-            let caveat =
-                if min.or(max).is_some() && !self.checks.iter().any(|it| limits_harm(it.claim)) {
-                    Some(Caveat::HarmlessBound { figure: metric.name })
-                } else {
-                    let choices = untried(point);
-                    (!choices.is_empty()).then_some(Caveat::Untried { choices })
-                };
-            all.extend(caveat.filter(|it| !all.contains(it)));
-
-            let failovers = self.aggregates[check.point].samples.get(super::loss::FAILOVER);
-            let has_failover =
-                watched == Watched::Outage && failovers.is_some_and(|it| !it.is_empty());
-            let cost = max.filter(|_| has_failover).and_then(|limit| costly_split(point, limit));
-            let split = cost.map(|millis| Caveat::UnseenSplit { millis: millis as u64 });
-            all.extend(split.filter(|it| !all.contains(it)));
+            if min.or(max).is_some() && !self.checks.iter().any(|it| limits_harm(it.claim)) {
+                push_new(&mut all, Caveat::HarmlessBound { figure: metric.name });
+            }
         }
         all
     }
@@ -459,9 +447,6 @@ impl<'a> Findings<'a> {
     fn find_caveats(&self, leading: &[Estimate]) -> Vec<Caveat> {
         let Self { plan, aggregates, .. } = *self;
         let mut all = Vec::new();
-        if aggregates.iter().all(|aggregate| !aggregate.checks_liveness) {
-            all.push(Caveat::LivenessUnchecked);
-        }
         all.extend(self.caveats_of_limits());
         all.extend(caveat::not_guaranteed(aggregates));
         all.extend(caveat::of_settings(plan.points));
@@ -481,17 +466,12 @@ impl<'a> Findings<'a> {
             all.extend(caveat::long_waits(plan, aggregates, &self.labels));
             let mut points = plan.points.iter().zip(aggregates);
             all.extend(points.find_map(|(point, it)| super::tail::caveat(point, it)));
-            all.extend(caveat::of_faults(plan, aggregates, false));
-            all.extend(caveat::of_guarantees(aggregates));
+            all.extend(caveat::instant_disks(plan.points));
+            all.extend(caveat::outside_assumptions(aggregates));
             if plan.points.iter().all(|point| point.answers.is_none()) {
                 all.extend(caveat::of_differences(leading, aggregates));
                 all.extend(caveat::of_samples(plan.points, aggregates, &self.labels));
             }
-        }
-        if let Conclusion::LivenessUndecided { property: named } = self.conclusion {
-            all.retain(
-                |it| !matches!(it, Caveat::RarelyChecked { property, .. } if *property == named),
-            );
         }
         // It qualifies all others, and a screen shows only the first few.
         all.sort_by_key(|it| *it != Caveat::EarlierRules);
@@ -526,7 +506,10 @@ fn checks<'a>(
             }
         }
     }
-    all.sort_by_key(|check| (!check.is_broken(), check.answer == Answer::Holds, !check.is_usual()));
+    // Among equal answers, a limit that the user wrote says more than what every configuration owes.
+    all.sort_by_key(|check| {
+        (std::cmp::Reverse(check.answer.status()), check.found.debt.is_some(), !check.is_usual())
+    });
     all
 }
 
@@ -568,15 +551,4 @@ fn failed(aggregates: &[Aggregate]) -> Vec<Failed> {
         all.push(Failed { verdict, count, runs, point });
     }
     all
-}
-
-/// That fewer than half of the runs could check a guarantee of liveness.
-pub(crate) fn undecided_liveness(aggregates: &[Aggregate]) -> Option<Conclusion> {
-    let checking = aggregates.iter().filter(|aggregate| aggregate.checks_liveness);
-    properties(checking).into_iter().find_map(|(property, tested)| {
-        let checked = tested.kept + tested.broken;
-        let runs = checked + tested.not_judged;
-        let is_open = tested.promised && tested.is_liveness && checked * 2 < runs;
-        is_open.then_some(Conclusion::LivenessUndecided { property })
-    })
 }

@@ -2,6 +2,7 @@
 
 use records::aggregate::Aggregate;
 use sim_core::latency::Latency;
+use sim_core::time::Duration;
 
 use super::caveat::Caveat;
 use super::samples::mean;
@@ -43,8 +44,23 @@ pub(super) fn needed(point: &Point) -> Vec<&'static str> {
 
 /// The first table whose longest delays an average run does not draw.
 pub(super) fn caveat(point: &Point, aggregate: &Aggregate) -> Option<Caveat> {
+    among(1, point, aggregate)
+}
+
+/// The key of the first table whose longest delay all runs together do not draw, the one that they do, and that one.
+pub(super) fn undrawn(
+    point: &Point,
+    aggregate: &Aggregate,
+) -> Option<(&'static str, Duration, Duration)> {
+    match among(aggregate.runs, point, aggregate)? {
+        Caveat::RareTail { key, met, longest, .. } => Some((key, met, longest)),
+        _ => None,
+    }
+}
+
+fn among(runs: u64, point: &Point, aggregate: &Aggregate) -> Option<Caveat> {
     for (key, table, metric) in tables(point) {
-        let draws = mean(aggregate, metric).unwrap_or(0.0) as u64;
+        let draws = mean(aggregate, metric).unwrap_or(0.0) as u64 * runs;
         if draws == 0 {
             continue;
         }

@@ -248,6 +248,16 @@ impl Case {
                 json!([incidents(&document), &own].concat());
         }
 
+        // So short a run may end before a fault that its scenario has gained.
+        if build(&document).is_err() {
+            let (mut others, mut alone) = (faults(&document).to_vec(), document.clone());
+            others.retain(|fault| {
+                alone[key::FAULT.path] = json!([fault]);
+                build(&alone).is_ok()
+            });
+            document[key::FAULT.path] = json!(others);
+        }
+
         let moved = Vec::from_iter(self.fault.iter().filter_map(|it| self.moved("", it, &now)));
         let with = |more: &[Json]| {
             let mut longer = document.clone();

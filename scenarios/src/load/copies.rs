@@ -23,6 +23,8 @@ pub(crate) struct Copies {
     /// A write is acknowledged once it is on these nodes, and on so many others of any one group.
     certain: Vec<NodeId>,
     groups: Vec<(Vec<NodeId>, usize)>,
+    /// The voting power of each node, if it is set. A write is then on nodes with more than two thirds of it.
+    power: Vec<u64>,
     /// A majority of each of these has it too.
     regions: Vec<Vec<NodeId>>,
     /// Whether these others are standbys that stay the same, and that no setting chooses.
@@ -37,18 +39,6 @@ fn number(value: &Json) -> Option<usize> {
 
 fn nodes(value: &Json) -> Vec<NodeId> {
     serde_json::from_value(value.clone()).unwrap_or_default()
-}
-
-/// The fewest nodes with more than two thirds of the voting power, if that is set.
-fn fewest_by_power(protocol: &Json) -> Option<usize> {
-    let mut others =
-        Vec::from_iter(protocol["voting_power"].as_array()?.iter().filter_map(Json::as_u64));
-    let (all, total) = (others.len(), others.iter().sum::<u64>());
-    others.sort_unstable();
-    while 3 * others.iter().sum::<u64>() >= total {
-        others.pop()?;
-    }
-    Some(all - others.len())
 }
 
 pub(crate) fn leader(point: &Point) -> NodeId {
@@ -92,7 +82,9 @@ impl Copies {
             let written = ["write_quorum", "accept_quorum"]
                 .into_iter()
                 .find_map(|key| number(&protocol[key]));
-            copies.groups.push((all, written.or(fewest_by_power(protocol)).unwrap_or(quorum)));
+            copies.groups.push((all, written.unwrap_or(quorum)));
+            copies.power =
+                serde_json::from_value(protocol["voting_power"].clone()).unwrap_or_default();
         }
         copies
     }
@@ -187,6 +179,9 @@ impl Copies {
 
     /// Whether some write can be acknowledged while only these nodes have it.
     pub(crate) fn can_be_only_on(&self, lost: &Nodes) -> bool {
+        if !self.power.is_empty() {
+            return 3 * lost.most_of(&self.power) > 2 * self.power.iter().sum::<u64>();
+        }
         let mut missing = lost.missing(&self.certain, self.certain.len());
         for region in &self.regions {
             missing += lost.missing(region, self.replicas_among(region) / 2 + 1);
@@ -224,6 +219,16 @@ impl Nodes {
 
     pub(crate) fn may_include(&self, node: NodeId) -> bool {
         self.missing(&[node], 1) <= self.drawn
+    }
+
+    /// The most that they can have of an amount that is given for each node.
+    fn most_of(&self, amounts: &[u64]) -> u64 {
+        let (mut sum, mut others) = (0, Vec::new());
+        for (node, amount) in (0..).map(NodeId).zip(amounts) {
+            if self.named.contains(&node) { sum += amount } else { others.push(*amount) }
+        }
+        others.sort_unstable();
+        sum + others.iter().rev().take(self.drawn).sum::<u64>()
     }
 
     /// How many nodes must be drawn so that `needed` nodes of a group are lost.

@@ -50,10 +50,10 @@ pub(crate) struct Derived {
     pub(crate) is_example: bool,
     /// The events without which its use case has no answer.
     pub(crate) requires: Vec<crate::load::mechanism::Requirement>,
+    /// What it must keep beyond the guarantees of its protocol.
+    pub(crate) owed: crate::load::owed::Owed,
     /// What its times follow from.
     pub(crate) timing: Option<Timing>,
-    /// The views in a row that its leaders need, if it has the pacemaker.
-    pub(crate) leader_views: Option<u32>,
     /// The real system whose preset it has.
     pub(crate) system: Option<&'static System>,
     /// What that system's own files say beside their settings.
@@ -117,12 +117,12 @@ pub(crate) fn fill_in_cluster(
     derivation.assumed
 }
 
-/// Fills in the pacing and the batches of a cluster. Also returns the views in a row that its leaders need.
-pub(crate) fn fill_in_pace(root: &mut Settings, entry: &Entry) -> (Vec<Assumed>, Option<u32>) {
+/// Fills in the pacing and the batches of a cluster.
+pub(crate) fn fill_in_pace(root: &mut Settings, entry: &Entry) -> Vec<Assumed> {
     let mut derivation = Derivation { root, entry, assumed: Vec::new() };
-    let leader_views = derivation.pacing();
+    derivation.pacing();
     derivation.scale_batch();
-    (derivation.assumed, leader_views)
+    derivation.assumed
 }
 
 /// Fills in the load, the timeouts and the times of a cluster. Also returns what these times follow from.
@@ -455,6 +455,18 @@ impl Derivation<'_> {
         [pace::slowest_round_trip(&network), sync]
     }
 
+    /// How long a message may wait behind the requests that its sender passes on.
+    fn sending(&self) -> Duration {
+        /// At half the peak load, about one message in a hundred finds so many before it.
+        const QUEUED: u64 = 4;
+        let Some(trial) = self.own_trial().filter(|_| self.has("workload.payload")) else {
+            return Duration::ZERO;
+        };
+        let payload = json!(trial.load())["payload"].as_u64().unwrap_or(0);
+        let bytes = payload.saturating_mul(self.client_batch().into());
+        times(self.time_of_request(bytes, trial.setup().nodes), QUEUED)
+    }
+
     /// Each round of the consensus builder takes a model call, which is added to its waits. A common factor would
     /// leave the agents without a facilitator for five calls.
     fn rounds_of_calls(&mut self, exchange: Duration) {
@@ -527,11 +539,12 @@ impl Derivation<'_> {
         #[cfg(feature = "built-in")]
         self.outlast_period();
         let is_set = |key: &str| self.has(&format!("protocol.{key}"));
-        let (what, slowest) = [("a round trip", trip), ("a sync", sync), ("thinking", apart)]
-            .into_iter()
-            .max_by_key(|(_, time)| *time)
-            .unwrap_or_default();
-        for time in pace::fitted(self.entry, trip.saturating_add(sync), apart, is_set) {
+        let sending = self.sending();
+        let parts =
+            [("a round trip", trip), ("a sync", sync), ("thinking", apart), ("sending", sending)];
+        let (what, slowest) = parts.into_iter().max_by_key(|(_, time)| *time).unwrap_or_default();
+        let exchange = trip.saturating_add(sync).saturating_add(sending);
+        for time in pace::fitted(self.entry, exchange, apart, is_set) {
             let mut words = format!("{} {}", time.key.replace('_', " "), spoken_range(time.range));
             if time.has_grown {
                 words += &format!(", as {what} takes up to {}", spoken(slowest.as_millis_f64()));

@@ -143,6 +143,16 @@ impl Stat {
 }
 
 impl Claim {
+    /// Whether it says that the runs pass. A scenario that writes one of the last two has no `Sound` beside it.
+    pub(crate) const fn is_of_pass(&self) -> bool {
+        matches!(
+            self,
+            Self::Sound { .. }
+                | Self::Promises { .. }
+                | Self::Verdict { verdict: Verdict::Pass, share: Share::All }
+        )
+    }
+
     /// Whether it expects runs to fail.
     pub(crate) fn is_failure(&self) -> bool {
         let fails = matches!(

@@ -33,6 +33,7 @@ pub(crate) mod need;
 pub mod point;
 pub(crate) mod leading_voter;
 pub(crate) mod open;
+pub(crate) mod owed;
 pub(crate) mod identity;
 pub(crate) mod label;
 pub(crate) mod copies;

@@ -1,27 +1,27 @@
 //! What a scenario leaves open, and the choices that can decide a limit.
 //!
 //! A cluster does not keep its primary where it started, and nobody chooses how long a partition lasts. A limit must
-//! therefore hold for each choice. A review tries them all. A sweep is one configuration, so it lets its faults outlast
-//! its limits, puts clients where these count, and names what it did not try.
+//! therefore hold for each choice. A review lists them as its cases. Any other command lets its faults outlast
+//! its limits, puts clients where these count, and also runs the [`cases`] of each configuration.
 
-use std::collections::BTreeSet;
+#[cfg(feature = "command-line")]
+pub(crate) mod cases;
 
 use serde_json::{Value as Json, json};
-use sim_core::fault::Fault;
 use sim_core::id::NodeId;
 use sim_core::settings::Settings;
-use sim_core::target::Target;
 use sim_core::time::Duration;
 
 use crate::base::document::{items_at, text_of};
-use crate::base::key;
 use crate::base::values::{plain, text};
 use crate::load::copies::Copies;
 use crate::load::leading_voter::Choices;
 use crate::load::phrase::{OUTAGE, RPO, RTO};
-use crate::load::placement::{NODES_WITHOUT_CLIENT, PLACEMENT};
 use crate::load::point::Point;
 use crate::systems::deployment::{Deployment, Zone, nodes};
+
+/// The label of the cases of a review that have no fault.
+pub(crate) const NO_FAILURE: &str = "none";
 
 const FIRST_LEADER: &str = "first_leader";
 const WITHOUT_DATA: &str = "without_data";
@@ -30,22 +30,8 @@ const WITHOUT_DATA: &str = "without_data";
 pub(crate) const LONGEST_OUTLASTED: Duration = Duration::from_secs(600);
 
 /// The runs that look for the rare slow paths of a failover. With 150, one that a failure in fifty takes is missed once
-/// in twenty searches. Sentinel's is rarer than that and costs minutes, so it gets twice as many.
-pub(crate) fn runs_for_rare_paths(point: &Point) -> u64 {
-    if json!(point.simulation.config())["managed_by"] == "monitors" { 300 } else { 150 }
-}
-
-/// The cost of a split vote among Sentinels in milliseconds, if that alone would miss a limit on the outage. No number
-/// of runs rules one out.
-#[cfg(feature = "command-line")]
-pub(crate) fn costly_split(point: &Point, limit: f64) -> Option<f64> {
-    /// Sentinel's default.
-    const TIMEOUT: Duration = Duration::from_secs(180);
-    let mut protocol = json!(point.simulation.config());
-    let timeout = serde_json::from_value(protocol["failover_timeout"].take()).unwrap_or(TIMEOUT);
-    let can_split = protocol["managed_by"] == "monitors" && point.voters().len() > 1;
-    Some(2.0 * timeout.as_millis_f64()).filter(|cost| can_split && *cost > limit)
-}
+/// in twenty searches.
+pub(crate) const RUNS_FOR_RARE_PATHS: u64 = 150;
 
 /// The length of a fault that could break a limit of so many milliseconds. Clients notice a fault only with their next
 /// request, so it needs a margin.
@@ -139,8 +125,10 @@ impl Roles {
         NodeId(self.protocol[FIRST_LEADER].as_u64().unwrap_or(0) as u32)
     }
 
-    fn has_data(&self, node: NodeId) -> bool {
-        self.protocol[WITHOUT_DATA].as_array().is_none_or(|all| !all.contains(&json!(node)))
+    fn can_lead(&self, node: NodeId) -> bool {
+        let is_among = |all: &Vec<Json>| all.contains(&json!(node));
+        !self.protocol[WITHOUT_DATA].as_array().is_some_and(is_among)
+            && self.protocol["priority"][node.index()] != 0
     }
 }
 
@@ -150,6 +138,8 @@ pub(crate) struct Open<'a> {
     pub(crate) point: &'a Point,
     pub(crate) is_leader_fixed: bool,
     pub(crate) shard: Option<&'a Shard>,
+    /// Whether a limit on the longest outage depends on how an election goes.
+    pub(crate) limits_outage: bool,
 }
 
 /// Nodes in a label: `n0+n2`.
@@ -166,7 +156,9 @@ impl Open<'_> {
     /// Each combination of roles that can decide what the failure of these nodes does.
     pub(crate) fn under_failure(&self, hit: &[NodeId]) -> Vec<Roles> {
         let mut all = vec![self.none()];
-        for choose in [Self::copies, Self::leaders, Self::standbys, Self::leading_voters] {
+        for choose in
+            [Self::copies, Self::leaders, Self::standbys, Self::leading_voters, Self::votes]
+        {
             all = all.iter().flat_map(|roles| choose(self, roles, hit)).collect();
         }
         all
@@ -217,7 +209,7 @@ impl Open<'_> {
                 // The copies of a shard move with the failure, so there it matters which of them leads.
                 let is_hit = self.shard.is_some() && hit.contains(&node);
                 let kind = (&region.name, in_zone, machine.votes, tags, is_never_sync, is_hit);
-                if roles.has_data(node) && *tags[0] != 0 && !kinds.contains(&kind) {
+                if roles.can_lead(node) && !kinds.contains(&kind) {
                     kinds.push(kind);
                     leaders.push(node);
                 }
@@ -262,62 +254,15 @@ impl Open<'_> {
         };
         both.map(with).into()
     }
-}
 
-/// The choices that a point with faults leaves open, each with the argument that tries it.
-pub(crate) fn untried(point: &Point) -> Vec<String> {
-    if point.simulation.setup().faults.is_empty() {
-        return Vec::new();
-    }
-    Vec::from_iter(untried_leaders(point).into_iter().chain(untried_clients(point)))
-}
-
-/// The leaders that the faults would treat differently: one of each other region, and each node that a fault names.
-fn untried_leaders(point: &Point) -> Option<String> {
-    let (setup, derived) = (point.simulation.setup(), &point.derived);
-    let protocol = point.resolved()["protocol"].take();
-    let is_given = derived.given.iter().any(|it| it.path == key::FIRST_LEADER.path);
-    let is_varied = derived.written.iter().any(|path| path == key::FIRST_LEADER.path);
-    let leader =
-        NodeId(protocol[FIRST_LEADER].as_u64().filter(|_| !is_given && !is_varied)? as u32);
-    let can_lead = |node: &NodeId| {
-        protocol[WITHOUT_DATA].as_array().is_none_or(|all| !all.contains(&json!(node)))
-    };
-
-    let mut others = BTreeSet::new();
-    for nodes in setup.network.regions.values().filter(|nodes| !nodes.contains(&leader)) {
-        others.extend(nodes.iter().copied().find(can_lead));
-    }
-    let mut named = Vec::new();
-    for target in setup.faults.iter().flat_map(|spec| spec.fault.targets()) {
-        if let Target::Node(node) = target {
-            named.push(node);
+    /// An election of the Sentinels as timing decides it, and one without a winner. No number of runs rules that out.
+    fn votes(&self, roles: &Roles, _: &[NodeId]) -> Vec<Roles> {
+        const KEY: &str = "split_vote";
+        let can_split = roles.protocol["managed_by"] == "monitors" && self.point.voters().len() > 1;
+        let mut all = vec![roles.clone()];
+        if self.limits_outage && can_split && roles.protocol[KEY].is_null() {
+            all.push(roles.with("split vote".to_owned(), KEY, json!(true)));
         }
+        all
     }
-    others.extend(named.iter().copied().filter(can_lead));
-    if named.contains(&leader) {
-        others.extend(setup.cluster().nodes().find(|node| can_lead(node) && !named.contains(node)));
-    }
-
-    others.insert(leader);
-    let numbers = Vec::from_iter(others.iter().map(|node| node.0.to_string()));
-    (others.len() > 1).then(|| format!("a leader elsewhere (first_leader={})", numbers.join(",")))
-}
-
-/// That no client may stand on the side of a partition that is cut off.
-fn untried_clients(point: &Point) -> Option<String> {
-    let setup = point.simulation.setup();
-    let is_assumed = |path: &str| point.derived.assumed.iter().any(|it| it.path == path);
-    let has_sides = setup.faults.iter().any(|it| matches!(it.fault, Fault::Partition { .. }));
-    if !has_sides || !point.entry.about.is_service {
-        return None;
-    }
-    if is_assumed(NODES_WITHOUT_CLIENT) {
-        return Some(format!("a client beside each node (clients={})", setup.nodes));
-    }
-
-    let reach_both = point.resolved()["protocol"]["clients_reach"] == "both-sides";
-    let is_open = is_assumed(PLACEMENT) && !reach_both && setup.network.regions.is_empty();
-    let words = "clients on the side that is cut off (client_placement=beside-nodes)";
-    (is_open && !point.has_client_outage()).then(|| words.to_owned())
 }

@@ -26,12 +26,8 @@ pub(crate) const NODES_WITHOUT_CLIENT: &str = "nodes without a client";
 const ANSWER_ON_BOTH_SIDES: [&str; 1] = ["quorum-store"];
 
 /// The value of the key and its words, if the clients of this document stand beside nodes once it has a partition.
-/// `sides` are the protocols that it is compared with, which get the same placement.
-pub(crate) fn default(
-    root: &Settings,
-    entry: &Entry,
-    sides: &[&Entry],
-) -> Option<(&'static str, &'static str)> {
+/// A store that is compared gets the placement of those, unless its clients look for a primary.
+pub(crate) fn default(root: &Settings, entry: &Entry) -> Option<(&'static str, &'static str)> {
     let are_on_network = match root.at("workload.clients_at").and_then(text_of) {
         Some(place) => place == "network",
         None => entry.about.is_service,
@@ -45,8 +41,10 @@ pub(crate) fn default(
     if are_agents && entry.problem != "work" {
         return Some(("with-agents", "each agent sends from its own node"));
     }
-    let splits = |side: &&Entry| ANSWER_ON_BOTH_SIDES.contains(&side.name);
-    (splits(&entry) || sides.iter().any(splits))
+    let is_compared = !items_at(root, key::COMPARED.path).is_empty()
+        && ["kv", "register"].contains(&entry.problem)
+        && !registry::has_controller(entry);
+    (ANSWER_ON_BOTH_SIDES.contains(&entry.name) || is_compared)
         .then_some(("beside-nodes", "clients beside the nodes"))
 }
 
@@ -55,7 +53,7 @@ pub(crate) fn earlier(root: &Settings) -> Option<&'static str> {
     let kind = root.at("protocol.kind").and_then(text_of)?;
     let entry = registry::entries().iter().find(|entry| entry.name == kind)?;
     let is_changed =
-        root.at(PLACEMENT).is_none() && can_cut(root) && default(root, entry, &[]).is_some();
+        root.at(PLACEMENT).is_none() && can_cut(root) && default(root, entry).is_some();
     is_changed.then_some(if kind == "primary-backup" { "both-sides" } else { "larger-side" })
 }
 

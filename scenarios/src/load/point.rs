@@ -24,14 +24,14 @@ use sim_core::time::{Duration, DurationRange};
 
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{splice, take_at};
-use crate::base::key::Key;
+use crate::base::key::{self, Key};
 use crate::base::registry;
 use crate::base::values::section;
 pub use crate::base::values::{argument, at, inline, plain, read, settings, text};
 use crate::load::data::DRAWN;
 pub use crate::load::defaults::DEFAULTS;
 use crate::load::defaults::{Change, Defaults, are_earlier, is_earlier};
-use crate::load::derived::Derived;
+use crate::load::derived::{Assumed, DEFAULT, Derived};
 use crate::load::draft::Draft;
 use crate::load::draft::point::{Context, prepare};
 use crate::load::grid::{Axis, combination};
@@ -171,9 +171,16 @@ impl Point {
         workload.rate.is_some() && workload.requests.is_none() && workload.operations.is_empty()
     }
 
-    /// Whether its requests have a size.
-    pub(crate) fn has_payload(&self) -> bool {
-        self.document().at("workload.payload").is_some()
+    /// Whether some of its writes are conditional, so that a sound service refuses them.
+    pub(crate) fn has_conditional_writes(&self) -> bool {
+        self.get(key::COMPARE_AND_SETS).is_some_and(|share| !share.is_never())
+    }
+
+    /// Among how many nodes a client may find only one that serves: standbys reject their requests.
+    pub(crate) fn nodes_per_server(&self) -> u64 {
+        let has_standbys =
+            self.simulation.programs().is_some() && self.get(key::ALL_SERVE) != Some(true);
+        if has_standbys { self.simulation.setup().nodes.into() } else { 1 }
     }
 
     /// The requests that one operation of a client stands for.
@@ -271,6 +278,12 @@ impl Point {
     /// Whether it is one of `[[sweep.point]]`.
     pub(crate) const fn is_listed(&self) -> bool {
         matches!(self.document.document, Document::Listed(..))
+    }
+
+    /// The label of its failure, if it is a case of a review.
+    pub(crate) fn failure_in_review(&self) -> Option<String> {
+        self.param("target")?;
+        self.param("failure")?.as_str().map(str::to_owned)
     }
 
     /// The kind of its faults, if they are all of one.
@@ -417,6 +430,11 @@ pub fn build(
         derived.assumed.extend(need::assumed(entry, root, simulation.setup(), &resolved));
     }
     derived.assumed.extend(super::placement::assumed(root, simulation.as_ref(), &resolved));
+    let has_profile = list(root, "fault", &mut errors).iter().any(|it| it.get("profile").is_some());
+    if has_profile && entry.name == PROGRAM && resolved["protocol"]["disk"] != true {
+        let words = "profiles inject no crashes, since the program has no disk (disk=true)";
+        derived.assumed.push(Assumed::new("protocol.disk", words, DEFAULT));
+    }
     // The resolved faults have other places if one of no node was left out.
     let has_gap = list(root, "fault", &mut errors).iter().any(form::has_no_target);
     let document = Document::Whole(Arc::new(document));

@@ -94,7 +94,10 @@ pub(crate) fn apply(
         settings.extend(table(system.old_values));
     }
     // The user's timeout for a request also holds for a client that has one of its own.
-    if let Some(timeout) = timeout.filter(|_| settings.contains_key(REQUEST_TIMEOUT)) {
+    let client = written.get("client").or_else(|| settings.get("client"));
+    let has_own =
+        settings.contains_key(REQUEST_TIMEOUT) || client.is_some_and(|it| it != "polling");
+    if let Some(timeout) = timeout.filter(|_| has_own) {
         written[REQUEST_TIMEOUT] = timeout.clone();
         settings.insert(REQUEST_TIMEOUT.to_owned(), timeout);
     }

@@ -16,12 +16,11 @@ use sim_core::corrections::Correction;
 use sim_core::fault::FaultKind;
 use sim_core::settings::Settings;
 
-use crate::base::assumed::Assumed;
 use crate::base::diagnostic::{Diagnostic, draw};
 use crate::base::document::{items, table, take, text_of};
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
-use crate::base::lists::push_new;
+use crate::base::lists::{grouped, push_new};
 use crate::base::seeds::Seeds;
 use crate::base::sources::Sources;
 use crate::base::values::section;
@@ -39,7 +38,7 @@ use crate::load::exclude;
 use crate::load::expect::{self, Expectation};
 use crate::load::grid::{self, Axis};
 use crate::load::layers::{Chain, LayerError, extended};
-use crate::load::open::runs_for_rare_paths;
+use crate::load::open::RUNS_FOR_RARE_PATHS;
 use crate::load::panels;
 use crate::load::point::{self, Point, plain};
 use crate::load::variant::Variant;
@@ -151,7 +150,8 @@ fn asks_for_rare_paths(root: &Settings, points: &[Point]) -> bool {
         && points.iter().any(can_fail_over)
 }
 
-/// The profile that stands for a tenth of the seeds, where a scenario has none of its name.
+/// The profile that stands for a tenth of the seeds, where a scenario of the catalogue or a stored sweep has none of its
+/// name.
 const QUICK: &str = "ci";
 
 type Loaded = (Vec<Scenario>, Sources);
@@ -285,63 +285,36 @@ fn load_with<'a>(
     if !errors.is_empty() {
         return Err(Error::Invalid(draw(errors, &sources, coloured)));
     }
-    // The scenarios of a suite have nothing to do with each other.
-    let together = if profiles == Profiles::WhereTheyAre { 1 } else { scenarios.len().max(1) };
-    for group in scenarios.chunks_mut(together) {
-        let again = |_, scenario: &Scenario, timing: Edit| {
+    for scenario in &mut scenarios {
+        let (reference, files) = (scenario.reference.clone(), scenario.files.clone());
+        let again = |timing: Edit| {
             let mut edits = edits.clone();
             edits.set.push(timing);
-            read(&scenario.reference, Files::Kept(&scenario.files), &edits, profiles, &mut sources)
+            read(&reference, Files::Kept(&files), &edits, profiles, &mut sources)
         };
-        share_timing(group, again).map_err(|error| error.drawn(&sources, coloured))?;
+        share_timing(scenario, again).map_err(|error| error.drawn(&sources, coloured))?;
     }
     selection::keep_wanted(&mut scenarios)?;
     Ok((scenarios, sources))
 }
 
-/// Gives all points the times that the slowest of them needs, and one pacing of leaders. `again` reads the scenario of a
-/// place with one more edit.
-pub(crate) fn share_timing<E>(
-    scenarios: &mut [Scenario],
-    mut again: impl FnMut(usize, &Scenario, Edit) -> Result<Scenario, E>,
+/// Gives the points of each configuration the times that the slowest of them needs, since means and shares of a run with
+/// faults depend on its length. Other protocols have no say. `again` reads the scenario with one more edit.
+fn share_timing<E>(
+    scenario: &mut Scenario,
+    mut again: impl FnMut(Edit) -> Result<Scenario, E>,
 ) -> Result<(), E> {
-    let points = scenarios.iter().flat_map(|scenario| &scenario.points);
-    let paced =
-        Vec::from_iter(points.filter_map(|it| Some((it.entry.name, it.derived.leader_views?))));
-    let are_several = paced.iter().any(|(name, _)| *name != paced[0].0);
-    let leader_views = paced.iter().map(|(_, views)| *views).max().filter(|_| are_several);
+    for (places, _) in grouped(scenario.points.iter().map(identity::identity).enumerate()) {
+        // A longer timeout moves the faults, and these move the end of the load.
+        for _ in 0..2 {
+            let own = || places.iter().filter_map(|at| scenario.points[*at].derived.timing);
+            let shared = own().reduce(Timing::and);
+            let Some(shared) = shared.filter(|shared| own().any(|it| it != *shared)) else { break };
 
-    let points = || scenarios.iter().flat_map(|scenario| &scenario.points);
-    let has_benchmark_of =
-        |problem: &str| points().any(|it| it.entry.problem == problem && it.has_payload());
-    let only_writes =
-        has_benchmark_of("log") && ["kv", "register"].into_iter().any(has_benchmark_of);
-    let are_unlike = points().zip(points().skip(1)).any(|(one, next)| {
-        let times = |point: &Point| point.derived.timing.map(Timing::of_faults);
-        one.entry.name != next.entry.name && times(one) != times(next)
-    });
-
-    // A longer timeout moves the faults, and these move the end of the load.
-    for _ in 0..2 {
-        let points = scenarios.iter().flat_map(|scenario| &scenario.points);
-        let Some(mut shared) = points.filter_map(|it| it.derived.timing).reduce(Timing::and) else {
-            break;
-        };
-        shared.leader_views = shared.leader_views.or(leader_views);
-        shared.only_writes |= only_writes;
-        for (place, scenario) in scenarios.iter_mut().enumerate() {
-            if scenario.points.iter().any(|it| it.derived.timing.is_some_and(|own| own != shared)) {
-                let timing = Edit::new(Timing::KEY, &json!(shared));
-                *scenario = again(place, scenario, timing)?;
+            let mut timed = again(Edit::new(Timing::KEY, &json!(shared)))?;
+            for &at in &places {
+                std::mem::swap(&mut scenario.points[at], &mut timed.points[at]);
             }
-        }
-    }
-
-    // Means and shares of a run with faults depend on its length.
-    for point in scenarios.iter_mut().flat_map(|scenario| &mut scenario.points) {
-        if are_unlike && !point.simulation.setup().faults.is_empty() {
-            let words = "all sides run as long as the slowest needs";
-            point.derived.assumed.push(Assumed::new(Timing::KEY, words, "for a comparison"));
         }
     }
     Ok(())
@@ -406,8 +379,10 @@ fn read(
     let folder = found.folder.clone();
     let root = extended(found, sources, &mut chain, &mut find)?;
     let has_profile = |name: &str| root.get("profile").is_some_and(|all| all.get(name).is_some());
+    let is_command = shown.starts_with(catalog::PROTOCOL) || shown.starts_with(mechanism::PREFIX);
+    let has_quick = catalog::is_built_in(&shown) && !is_command || matches!(kept, Files::Kept(_));
     let (profile, is_quick) = match edits.profile.as_deref() {
-        Some(QUICK) if !has_profile(QUICK) => (Some(QUICK), true),
+        Some(QUICK) if !has_profile(QUICK) && has_quick => (Some(QUICK), true),
         Some(name) if profiles == Profiles::WhereTheyAre && !has_profile(name) => (None, false),
         profile => (profile, false),
     };
@@ -524,9 +499,8 @@ fn read(
     let is_command = shown.starts_with(catalog::PROTOCOL) || is_mechanism;
     let seeds = if is_command && asks_for_shares(&root, &points) { SEEDS_OF_SHARES } else { seeds };
     let is_users = written.iter().any(|key| key == "expect");
-    let of_search = (is_users && asks_for_rare_paths(&root, &points)).then_some(&points);
-    let runs = of_search.into_iter().flatten().map(runs_for_rare_paths).max();
-    let seeds = runs.map_or(seeds, |runs| Seeds::Range(0, runs));
+    let is_search = is_users && asks_for_rare_paths(&root, &points);
+    let seeds = if is_search { Seeds::Range(0, RUNS_FOR_RARE_PATHS) } else { seeds };
     // A run of a curve has many thousands of requests.
     let is_single = curve::is_asked(&root) && root.at("sweep.seeds").is_none();
     let seeds = if is_single { Seeds::Range(0, 1) } else { seeds };
@@ -598,6 +572,7 @@ fn read(
     let is_liveness =
         |point: usize, name: &str| points[point].simulation.liveness().contains(&name);
     expectations.extend(expect::sound_but(&expectations, points.len(), &is_liveness));
+    crate::load::owed::assign(&mut points, &expectations);
     if !errors.is_empty() {
         // The example's own values are right unless they meet the user's.
         let is_in_example = |error: &Diagnostic| {

@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde_json::{Map, Value as Json, json};
 use sim_core::fault::{FaultKind, KindInfo, Profile};
+use sim_core::outcome::Verdict;
 use sim_core::simulation::Entry;
 
 use super::fault_defaults::{defaults, names_leader, without_leader};
@@ -103,7 +104,11 @@ pub(crate) fn read(
         return false;
     }
     let is_property = || registry::entries().iter().any(|entry| entry.properties.contains(&key));
-    let is_limit = value.contains(['<', '>', '≤', '≥']) || value == "holds" && is_property();
+    let is_verdict = || Verdict::ALL.iter().any(|verdict| verdict.word() == key);
+    let is_limit = value.contains(['<', '>', '≤', '≥'])
+        || value == "holds" && is_property()
+        || (key, value) == ("promises", "kept")
+        || ["never", "always"].contains(&value) && is_verdict();
     let is_of_fault = before.last().is_some_and(|it| it.takes(key));
     let translated = vocabulary
         .flag(key, value)

@@ -19,7 +19,7 @@ use crate::base::status::Status;
 use crate::base::terminal::plural;
 use crate::findings::caveat::Caveat;
 use crate::findings::estimate::Estimate;
-use crate::findings::evaluate::Evaluation;
+use crate::findings::evaluate::{Debt, Evaluation};
 use crate::findings::experience::Experience;
 use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved};
 use crate::findings::untested::Untested;
@@ -49,8 +49,6 @@ pub(crate) struct Summary {
     pub(crate) text: String,
     /// Whether the guarantees held, if `text` does not say it.
     pub(crate) guarantees: Option<String>,
-    /// The properties that it calls undecided.
-    pub(crate) undecided: Vec<&'static str>,
     /// What clients or agents experienced.
     pub(crate) experience: Experience,
     /// A sentence for each of its harms.
@@ -82,7 +80,6 @@ impl Summary {
         }
         let guarantees = unsaid_guarantees(findings);
         let status = match (findings.status, mark) {
-            (Status::Pass, Mark::Undecided) => Status::LivenessUnchecked,
             (Status::Pass, Mark::Permitted | Mark::Caveat) => Status::Permitted,
             (status, _) => status,
         };
@@ -90,7 +87,6 @@ impl Summary {
             kind,
             status,
             mark,
-            undecided: if guarantees.is_some() { findings.classes.undecided() } else { Vec::new() },
             guarantees,
             harms: experience.harms.iter().map(|it| sentence(it, &findings.labels) + ".").collect(),
             experience,
@@ -168,9 +164,13 @@ fn conclusion(findings: &Findings<'_>) -> (&'static str, Mark, String) {
             ("fail", Mark::Fail, format!("FAIL: {}", failed(findings)))
         }
         Conclusion::Fail => ("fail", Mark::Fail, violation("FAIL")),
+        Conclusion::Unmet if findings.debt().is_some() => {
+            ("fail", Mark::Fail, format!("FAIL: {}", unmet()))
+        }
         Conclusion::Unmet => ("fail", Mark::Fail, format!("FAIL: expected {}", unmet())),
         Conclusion::Undecided
             if findings.unmet().is_some_and(Check::is_usual)
+                && findings.debt().is_none()
                 && vacuous(findings) == findings.count(Verdict::Inconclusive)
                 && vacuous(findings) > 0 =>
         {
@@ -192,9 +192,6 @@ fn conclusion(findings: &Findings<'_>) -> (&'static str, Mark, String) {
             let (made, planned) = (findings.runs(), findings.plan.runs());
             undecided(format!("UNDECIDED: {made} of {planned} runs were made"))
         }
-        Conclusion::LivenessUndecided { .. } => {
-            undecided(format!("UNDECIDED: {}", guarantees(findings, true)))
-        }
     }
 }
 
@@ -211,10 +208,12 @@ fn has_broken_down(findings: &Findings<'_>) -> bool {
 /// Whether the guarantees held, if the conclusion is about something else.
 fn unsaid_guarantees(findings: &Findings<'_>) -> Option<String> {
     let words = match findings.conclusion {
-        Conclusion::Pass
-        | Conclusion::Fail
-        | Conclusion::ExpectedFailure
-        | Conclusion::LivenessUndecided { .. } => return None,
+        Conclusion::Pass | Conclusion::Fail | Conclusion::ExpectedFailure => return None,
+        // That they held would read as a second verdict.
+        Conclusion::Unmet if findings.debt().is_some() && findings.failed.is_empty() => {
+            return None;
+        }
+        _ if matches!(findings.debt(), Some(Debt::Liveness(_))) => return None,
         _ if has_broken_down(findings) => failed(findings),
         _ if findings.runs() == findings.count(Verdict::Inconclusive) => return None,
         _ => guarantees(findings, true),
@@ -241,8 +240,13 @@ fn exceeded(findings: &Findings<'_>) -> Option<String> {
 
 /// A check with what was found, and where.
 pub(super) fn checked(findings: &Findings<'_>, check: &Check<'_>) -> String {
-    let point = &findings.plan.points[check.point];
-    check::sentence(check.claim, point, &check.found) + &findings.labels.at(check.point)
+    let (point, at) = (&findings.plan.points[check.point], findings.labels.at(check.point));
+    let sentence = check::sentence(check.claim, point, &check.found);
+    // The place belongs to what was found, and not to the advice after it.
+    match sentence.split_once("; ").filter(|_| check.found.debt.is_some()) {
+        Some((found, advice)) => format!("{found}{at}; {advice}"),
+        None => sentence + &at,
+    }
 }
 
 /// What happened in a run with this verdict.

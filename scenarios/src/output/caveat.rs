@@ -59,9 +59,6 @@ impl fmt::Display for Caveat {
             Self::NotGuaranteed { property, violated, runs } => {
                 write!(f, "{property} is not guaranteed, violated in {violated} of {runs} runs.")
             }
-            Self::IgnoredVeto { rule } => {
-                write!(f, "voters.veto has no effect under {rule}: write 'rule=veto({rule})'.")
-            }
             Self::ConstantTimeout { timeout } => write!(
                 f,
                 "election_timeout is the constant {timeout}, so votes can split again and again. Real systems draw it: \
@@ -94,13 +91,6 @@ impl fmt::Display for Caveat {
                 }
             }
             Self::RealSystem { difference, .. } => f.write_str(difference),
-            Self::Untried { choices } => write!(f, "Not tried: {}.", choices.join("; ")),
-            Self::UnseenSplit { millis } => write!(
-                f,
-                "The limit is met because no vote split. One that does costs {}, twice failover-timeout. \
-                 More runs may find one (seeds=3000).",
-                spoken(*millis as f64)
-            ),
             Self::HarmlessBound { figure } => write!(
                 f,
                 "The limit on {} is on its harmless side, so no result is too bad for it.",
@@ -119,9 +109,6 @@ impl fmt::Display for Caveat {
                 spoken(met.as_millis_f64()),
                 spoken(longest.as_millis_f64())
             ),
-            Self::LivenessUnchecked => {
-                write!(f, "Liveness was not checked, as `gst` is \"never\".")
-            }
             Self::Unanswered { worst: (answered, unanswered, place), silent_runs: 0, .. } => {
                 // Rounded down, since not all were.
                 let share = (answered * 10_000 / (answered + unanswered)) as f64 / 100.0;
@@ -129,19 +116,6 @@ impl fmt::Display for Caveat {
             }
             Self::Unanswered { silent_runs, runs, .. } => {
                 write!(f, "No request was answered in {silent_runs} of {runs} runs.")
-            }
-            Self::IdleFault { entry, fault, first, points, idle, faults } => {
-                write!(f, "Fault {} ({fault}) ", entry + 1)?;
-                if *faults > 1 {
-                    let most = if *points > 1 { "up to " } else { "" };
-                    write!(f, "{most}{idle} of its {faults} entries ")?;
-                }
-                write!(f, "had no effect in any run")?;
-                match (first, points) {
-                    (None, _) => Ok(()),
-                    (Some(first), 1) => write!(f, " ({first})"),
-                    (Some(first), _) => write!(f, " ({first} and {} more)", points - 1),
-                }
             }
             Self::EarlierDefaults { settings } => {
                 let each = |[name, was, now]: &[String; 3]| format!("{name}={was} (today {now})");
@@ -172,9 +146,6 @@ impl fmt::Display for Caveat {
             }
             Self::OutsideAssumptions => {
                 write!(f, "no run stayed within the fault model")
-            }
-            Self::RarelyChecked { property, checked, runs } => {
-                write!(f, "{property} was checked in {checked} of {runs} runs")
             }
             Self::MayBeChance { metric } => write!(
                 f,

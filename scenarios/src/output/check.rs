@@ -63,6 +63,9 @@ pub(super) fn found(claim: &Claim, found: &Found) -> String {
 
 /// Both together: `max outage < 100 ms, but it is 521 ms`.
 pub(crate) fn sentence(expected: &Claim, point: &Point, result: &Found) -> String {
+    if result.debt.is_some() {
+        return result.note.clone();
+    }
     let link = match (result.value, result.answer) {
         (None, Answer::Broken(_)) if result.note.starts_with(NEVER) => ", but",
         (None, _) => ";",

@@ -1,11 +1,12 @@
 //! One column of a comparison as a sentence, for the screen and for the title of its chart.
 
 use records::outage;
-use sim_core::meaning::Column;
+use sim_core::meaning::{Better, Column};
 use sim_core::places::of_place;
 
 use super::screen::table;
 use crate::base::numbers::{amount, and, capitalised, observed};
+use crate::base::registry::meaning;
 use crate::findings::columns::{Cell, NO_OUTAGE, RIGHT, UNDECIDED};
 use crate::findings::compared::Compared;
 use crate::findings::ranking::{Measured, unequal_length};
@@ -72,14 +73,49 @@ pub(crate) fn is_tie(compared: &Compared<'_>, column: usize) -> bool {
     safe.iter().all(|one| safe.iter().all(|other| compared.ranking.is_tie(column, [*one, *other])))
 }
 
+/// The safe sides from the best to the worst, if they are too many to be told pair by pair, and have one value each.
+fn best_first(compared: &Compared<'_>, column: usize) -> Option<Vec<usize>> {
+    const MOST_IN_PAIRS: usize = 3;
+    let Measured { column, cells, .. } = &compared.ranking.columns[column];
+    let [cells] = &cells[..] else { return None };
+    let sign = if meaning(column.metric).better == Better::More { -1.0 } else { 1.0 };
+    let badness = |side: &usize| match &cells[*side] {
+        cell if *cell == NO_OUTAGE => 0.0,
+        cell => cell.value().map_or(f64::INFINITY, |value| sign * value),
+    };
+
+    let mut sides =
+        Vec::from_iter((0..cells.len()).filter(|it| !compared.standings[*it].is_unsafe));
+    sides.sort_by(|one, other| badness(one).total_cmp(&badness(other)));
+    (sides.len() > MOST_IN_PAIRS).then_some(sides)
+}
+
+/// How far the `order` of the sides is significant; `None` if no two of them differ.
+fn of_order(compared: &Compared<'_>, column: usize, order: &[usize]) -> Option<String> {
+    let pairs = compared.wins_in(column).map(|win| [win.better, win.worse]);
+    let wins = Vec::from_iter(pairs.filter(|pair| !compared.ranking.is_tie(column, *pair)));
+    wins.first()?;
+
+    let mut close = Vec::new();
+    for alike in
+        order.chunk_by(|one, next| !wins.contains(&[*one, *next])).filter(|it| it.len() > 1)
+    {
+        close.push(and(&Vec::from_iter(alike.iter().map(|side| &compared.names[*side]))));
+    }
+    Some(match close.is_empty() {
+        true => "each is significantly better than the next".to_owned(),
+        false => format!("that order is significant, except among {}", close.join(", and among ")),
+    })
+}
+
 /// The value of each safe side in a column, without a full stop: `Outage: 519 ms with raft, 1.2 s with pbft`.
 pub(crate) fn values(compared: &Compared<'_>, column: usize) -> String {
     let measured = &compared.ranking.columns[column];
     let mut values = Vec::new();
-    for (side, name) in compared.names.iter().enumerate() {
-        if !compared.standings[side].is_unsafe {
-            values.push(format!("{}{} with {name}", range(measured, side), worst(measured, side)));
-        }
+    let safe = (0..compared.sides.len()).filter(|side| !compared.standings[*side].is_unsafe);
+    for side in best_first(compared, column).unwrap_or_else(|| safe.collect()) {
+        let name = &compared.names[side];
+        values.push(format!("{}{} with {name}", range(measured, side), worst(measured, side)));
     }
     let mut name = capitalised(&noun(&measured.column));
     if matches!(measured.stat, Stat::P90 | Stat::P99) {
@@ -90,6 +126,9 @@ pub(crate) fn values(compared: &Compared<'_>, column: usize) -> String {
 
 /// Which differences in a column are significant, if any is.
 pub(crate) fn significant(compared: &Compared<'_>, column: usize) -> Option<String> {
+    if let Some(order) = best_first(compared, column) {
+        return of_order(compared, column, &order);
+    }
     let all = compared.labels.len();
     let mut clauses = Vec::new();
     for (side, name) in compared.names.iter().enumerate() {

@@ -8,6 +8,7 @@ use reports::stats::Observation;
 use crate::base::numbers::{amount, and, capitalised, in_runs};
 use crate::base::status::Status;
 use crate::findings::experience::{Experience, Extent, Fact, Outage, Range, Unserved};
+use crate::findings::loss::Loss;
 use crate::findings::outage::Apart;
 use crate::load::label::Labels;
 
@@ -37,7 +38,7 @@ impl Mark {
         match status {
             Status::Pass => Self::Pass,
             Status::Permitted => Self::Permitted,
-            Status::LivenessUnchecked | Status::Interrupted | Status::Undecided => Self::Undecided,
+            Status::Interrupted | Status::Undecided => Self::Undecided,
             _ => Self::Fail,
         }
     }
@@ -170,9 +171,23 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
             }
             words
         }
+        Fact::Errors { failed, all } => {
+            let share = amount(SHARE, failed as f64 / all as f64);
+            format!("In all, {failed} of {all} operations failed ({share})")
+        }
         Fact::Figure { figure: (metric, sentence), range } => {
             sentence.replace("{}", &values(metric, range))
         }
+    }
+}
+
+/// The recovery point, for a cell of a table.
+pub(crate) fn loss(loss: Loss) -> String {
+    match loss {
+        Loss::None => "no loss".to_owned(),
+        Loss::Lag(_) => "last writes lost".to_owned(),
+        Loss::Span { millis, .. } => format!("last {} lost", crate::base::numbers::spoken(millis)),
+        Loss::All => "all data lost".to_owned(),
     }
 }
 

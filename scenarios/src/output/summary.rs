@@ -13,7 +13,7 @@ use crate::base::diagnostic::{clean, clipped};
 use crate::base::lists::distinct;
 use crate::base::numbers::{amount, observed};
 use crate::base::terminal::{SHOWN, fitted, painted, plural, wrapped};
-use crate::findings::caveat::{of_faults, of_settings};
+use crate::findings::caveat::of_settings;
 use crate::findings::estimate::approximate;
 use crate::findings::evaluate::{Answer, Evaluation};
 use crate::findings::sweep::Findings;
@@ -22,7 +22,6 @@ use crate::load::identity::identity;
 use crate::load::label::label;
 use crate::load::question::{asked, is_latency};
 use crate::load::scenario::Scenario;
-pub use crate::renamed::summary::*;
 use crate::runs::plan::{Plan, Section};
 
 /// How the runs went that were made twice.
@@ -39,14 +38,6 @@ pub fn verified(verified: u64, made: u64, aggregates: &[Aggregate]) -> String {
 /// What the results must say of the points, each once.
 pub fn stamps(plan: &Plan) -> Vec<String> {
     of_settings(&plan.points).iter().map(caveat::line).collect()
-}
-
-/// The entries of `[[fault]]` that changed nothing in any run of a point.
-pub fn ineffective_faults(plan: &Plan, aggregates: &[Aggregate]) -> Vec<String> {
-    of_faults(plan.whole(), aggregates, true)
-        .iter()
-        .map(|it| format!("  {}", caveat::line(it)))
-        .collect()
 }
 
 /// The tables of the points, one for each protocol: each in at most `width` columns.

@@ -85,14 +85,10 @@ impl<'a> Reading<'a> {
     }
 
     fn split(&mut self) {
-        let takes_several =
-            matches!(self.purpose, Purpose::Test | Purpose::Sweep) && !self.is_implied;
         for text in self.words.clone() {
-            // Each kind of fault is also a scenario, of which `test` and `sweep` take several. After a file it is that
-            // file's fault: otherwise both would pass, and the file would never have met it.
-            let follows_file = self.names.iter().any(|name| Path::new(name).is_file());
-            let is_name =
-                self.names.is_empty() || takes_several && !follows_file && catalog::exists(text);
+            // Each kind of fault is also a scenario. After a name it is a fault: otherwise both would pass, and the first
+            // would never have met it.
+            let is_name = self.names.is_empty();
             if Path::new(text).exists() {
                 self.arguments.quote(text);
             } else if self.arguments.read(text, is_name, &self.vocabulary) {

@@ -15,20 +15,30 @@ use super::run::{Runner, Runs};
 use super::{Group, Sought, Study};
 use crate::base::error::Error;
 use crate::base::pool::pool;
+use crate::base::seeds::Seeds;
 use crate::base::status::Status;
 use crate::findings::loss::FAILOVER;
+use crate::load::open::{RUNS_FOR_RARE_PATHS, limits_on_harm};
 
 /// The coverage marks of an election without a winner, among servers and among Sentinels.
 pub(crate) const SPLIT_VOTES: [&str; 2] = [CoverageMark::SPLIT_VOTE.name, "sentinels_split"];
 
+/// The seeds that every case gets, unless the user gives some. They show which cases are worth more.
+pub(crate) const FIRST_SEEDS: Seeds = Seeds::Range(0, 2);
+
+/// The runs of a group if no limit depends on its worst one.
+const RUNS_WITHOUT_LIMIT: u64 = 40;
+
 impl Study {
-    /// Adds runs until each group has `wanted` independent ones, unless its first runs have settled it.
-    pub(crate) fn run_further(
-        &self,
-        runner: &Runner<'_>,
-        runs: &mut Runs,
-        wanted: u64,
-    ) -> Result<(), Error> {
+    /// The independent runs that a group gets at most.
+    pub(crate) fn runs_of_group(&self) -> u64 {
+        let has_limit = !limits_on_harm(&self.plan.points[0].document()).is_empty();
+        if has_limit { RUNS_FOR_RARE_PATHS } else { RUNS_WITHOUT_LIMIT }
+    }
+
+    /// Adds runs to each group, unless its first runs have settled it.
+    pub(crate) fn run_further(&self, runner: &Runner<'_>, runs: &mut Runs) -> Result<(), Error> {
+        let wanted = self.runs_of_group();
         let (plan, shared) = (&self.plan, self.plan.seeds.len());
         let statuses = Vec::from_iter(self.judge(runs).groups.iter().map(|it| it.status()));
 

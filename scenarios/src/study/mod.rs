@@ -9,10 +9,14 @@ pub(crate) mod run;
 pub(crate) mod latency;
 pub(crate) mod figure;
 pub(crate) mod further;
+pub(crate) mod open_cases;
 pub(crate) mod result;
 pub(crate) mod stored;
 
 use crate::base::error::Error;
+use crate::base::lists::grouped;
+use crate::load::open::NO_FAILURE;
+use crate::load::point::Point;
 use crate::output::dry_run::Estimate;
 use crate::runs::plan::Plan;
 use crate::runs::shard::Shard;
@@ -38,8 +42,8 @@ pub(crate) struct Group {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Sought {
     Nothing,
-    /// Whether the service recovers. Without a quorum, a stall is the answer "never", which misses any limit. An outage
-    /// whose end was not seen is no answer.
+    /// Whether the service recovers. Without a quorum, a stall is the answer "never", and no defect. An outage whose
+    /// end was not seen is no answer.
     Recovery,
     /// Where guarantees end: violations of these, beyond what the protocol tolerates.
     #[cfg(feature = "charts")]
@@ -52,6 +56,17 @@ pub(crate) enum Sought {
 impl Study {
     pub(crate) const fn new(plan: Plan) -> Self {
         Self { plan, groups: Vec::new(), metrics: Vec::new() }
+    }
+
+    /// The study of one scenario. The cases of a saved review are grouped by their failure, as in that review.
+    pub(crate) fn of_scenario(plan: Plan) -> Self {
+        let failures = plan.points.iter().map(Point::failure_in_review).enumerate();
+        let mut groups = Vec::new();
+        for (points, failure) in grouped(failures.filter_map(|(at, it)| Some((at, it?)))) {
+            let sought = if failure == NO_FAILURE { Sought::Nothing } else { Sought::Recovery };
+            groups.push(Group { points, sought });
+        }
+        Self { groups, ..Self::new(plan) }
     }
 
     /// What its runs would cost, for `--dry-run`.

@@ -9,13 +9,15 @@ use super::figure::{Figure, Outage};
 use super::run::Runs;
 use super::{Sought, Study};
 use crate::base::status::Status;
+use crate::findings::evaluate::Debt;
+use crate::findings::evaluate::owed::rarely_checked_liveness;
 use crate::findings::evaluate::unjudged::cut_short;
 use crate::findings::evidence::FailingSeeds;
 use crate::findings::experience::Experience;
 use crate::findings::loss::{Loss, misled_millis};
 use crate::findings::overload::is_overloaded;
 use crate::findings::panels::Gain;
-use crate::findings::sweep::{Findings, undecided_liveness};
+use crate::findings::sweep::Findings;
 use crate::load::expect::{Claim, Stat};
 use crate::load::label::Labels;
 use crate::load::point::Point;
@@ -56,6 +58,8 @@ pub(crate) struct PointResult<'a> {
     pub(crate) reason: Option<String>,
     /// The known differences that leave one of its limits undecided.
     pub(crate) doubt: Option<Doubt>,
+    /// What it lacks, if its runs kept their guarantees.
+    pub(crate) debt: Option<Debt>,
     aggregate: &'a Aggregate,
     evidence: &'a FailingSeeds,
 }
@@ -162,6 +166,11 @@ impl PointResult<'_> {
         (Proportion { hits, total: total.max(hits) }, seed)
     }
 
+    /// Whether its runs violated a guarantee that their faults leave in force, panicked, or could not be repeated.
+    pub(crate) fn is_defective(&self) -> bool {
+        self.status > Status::Missed && self.debt.is_none()
+    }
+
     /// Whether it is undecided only because its faults had no effect.
     pub(crate) fn is_idle(&self) -> bool {
         let idle = self.aggregate.reasons.get("vacuous").copied().unwrap_or(0);
@@ -175,29 +184,25 @@ impl PointResult<'_> {
         if aggregate.runs < findings.plan.seeds.len() && self.status <= Status::Undecided {
             self.status = Status::Interrupted;
         }
+        self.debt = findings.unmet_at(at).and_then(|(_, found)| found.debt);
         self.reason = self.explain(findings, at);
         self.doubt = findings.unmet_at(at).and_then(|(_, found)| found.doubt.clone());
 
-        if sought == Sought::Recovery {
-            let expectations = &findings.plan.scenarios[0].expectations;
-            let has_limit = expectations.iter().any(|it| matches!(it.claim, Claim::Metric { .. }));
-            match self.outage() {
-                Outage::Never(_) if has_limit => self.raise(Status::Missed, None),
-                Outage::Unfinished(_) => {
-                    self.raise(Status::Undecided, Some("the run ended before a recovery"));
-                }
-                _ => {}
-            }
+        if sought == Sought::Recovery && matches!(self.outage(), Outage::Unfinished(_)) {
+            self.raise(Status::Undecided, Some("the run ended before a recovery"));
         }
 
         // As in a sweep, an overload goes before liveness, and that before other harm.
         let has_failures = aggregate.count(Verdict::Unsafe) + aggregate.count(Verdict::Stalled) > 0;
         if self.is_overloaded() {
-            self.raise(Status::Permitted, Some("overloaded, requests pile up"));
+            // The search for a frontier sets no expectation that could accept it.
+            let is_accepted = matches!(sought, Sought::Nothing | Sought::Recovery);
+            let status = if is_accepted { Status::Permitted } else { Status::Undecided };
+            self.raise(status, Some("overloaded, requests pile up"));
         } else if has_failures || aggregate.count(Verdict::Pass) == 0 {
             self.raise(Status::Permitted, None);
-        } else if undecided_liveness(std::slice::from_ref(aggregate)).is_some() {
-            self.raise(Status::LivenessUnchecked, Some("most runs could not check liveness"));
+        } else if rarely_checked_liveness(aggregate).is_some() {
+            self.raise(Status::Permitted, Some("most runs could not check liveness"));
         } else if !Experience::of_point(point, aggregate).harms.is_empty() {
             self.raise(Status::Permitted, None);
         }
@@ -213,6 +218,8 @@ impl PointResult<'_> {
         let (runs, cut) = (self.aggregate.runs, cut_short(self.aggregate));
         match self.status {
             Status::Pass | Status::Missed => None,
+            // Its figures say so.
+            Status::Stalled | Status::Unsafe if self.debt.is_some() => None,
             Status::Interrupted => Some("its runs were interrupted".to_owned()),
             Status::Undecided if cut > 0 => {
                 Some(format!("{cut} of {runs} runs were cut short; raise limits.events"))
@@ -268,6 +275,7 @@ impl Study {
             findings.push(Findings::seeking(
                 section,
                 &aggregates[range.clone()],
+                &runs.cases[range.clone()],
                 &sought[range.clone()],
             ));
         }
@@ -282,6 +290,7 @@ impl Study {
                     status: Status::Undecided,
                     reason: None,
                     doubt: None,
+                    debt: None,
                     aggregate: &aggregates[number],
                     evidence: &runs.evidence[number],
                 };

@@ -6,9 +6,11 @@ use records::aggregate::Aggregate;
 use reports::stats::Observation;
 use sim_core::outcome::Outcome;
 
-use super::{Study, aggregates};
+use super::{Study, aggregates, open_cases};
 use crate::base::error::Error;
+use crate::base::pool::pool;
 use crate::base::terminal::Terminal;
+use crate::findings::evaluate::open_cases::Tried;
 use crate::findings::evidence::FailingSeeds;
 use crate::output::progress;
 use crate::runs::plan::Plan;
@@ -60,6 +62,7 @@ pub(crate) struct Runs {
     pub(crate) aggregates: Vec<Aggregate>,
     pub(crate) evidence: Vec<FailingSeeds>,
     pub(crate) events: Vec<u64>,
+    pub(crate) cases: Vec<Vec<Tried>>,
 }
 
 impl Runs {
@@ -82,6 +85,7 @@ impl Study {
             aggregates: aggregates::empty(plan, &self.metrics),
             evidence: vec![FailingSeeds::default(); plan.points.len()],
             events: vec![0; plan.points.len()],
+            cases: Vec::new(),
         };
 
         let mut take = |run: RunResult| {
@@ -96,6 +100,8 @@ impl Study {
         progress::run_in_memory(work, threads, runner.terminal, &mut take)?;
 
         aggregates::learn_horizons(plan, &mut runs.aggregates);
+        runs.cases =
+            pool(runner.jobs)?.install(|| open_cases::run(plan, &runs.aggregates, runner.stopped));
         Ok(runs)
     }
 }

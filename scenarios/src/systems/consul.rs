@@ -23,6 +23,9 @@ pub(super) const SYSTEM: System = System {
     title: "Consul",
     versions: "Consul with hashicorp/raft 1.7, and a client that tries the servers in turn",
     forwards: true,
+    client: "a client agent",
+    // `RPCHoldTimeout` in agent/config/default.go.
+    client_timeout: Some(Duration::from_secs(7)),
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "batch batch_delay catch_up max_entries_per_append member_changes member_changes_at members transfer \
@@ -119,7 +122,7 @@ const FLAGS: &[Flag] = &[
             json!({ "transfer": false })
         })
     }),
-    flag("rpc_hold_timeout performance.rpc_hold_timeout", Time, "", "workload.timeout"),
+    flag("rpc_hold_timeout performance.rpc_hold_timeout", Time, "7s", "workload.timeout"),
     missing("autopilot.cleanup_dead_servers", "the fault `remove` takes a dead server out"),
     missing("autopilot.server_stabilization_time raft_snapshot_interval", REMOVE),
 ];

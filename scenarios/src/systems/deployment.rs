@@ -59,6 +59,16 @@ impl Machine {
     }
 }
 
+/// Whether a name is that of a zone: `us-east-1a`, `east/a`, `az1`, `use1-az2` or `zone-b`.
+pub(crate) fn is_name_of_zone(name: &str) -> bool {
+    let lower = name.to_lowercase();
+    let is_zone = |word: &str| {
+        let rest = word.strip_prefix("az").or_else(|| word.strip_prefix("zone"));
+        rest.is_some_and(|rest| rest.len() <= 1 || rest.parse::<u32>().is_ok())
+    };
+    region_of(name) != name || lower.split(['-', '_', '.']).any(is_zone)
+}
+
 /// In the order of their numbers.
 pub(crate) fn nodes<'a>(machines: impl IntoIterator<Item = &'a Machine>) -> Vec<NodeId> {
     let mut nodes = Vec::from_iter(machines.into_iter().map(|machine| machine.node));

@@ -20,6 +20,9 @@ pub(super) const SYSTEM: System = System {
     title: "etcd",
     versions: "etcd 3.5 and 3.6, with a client that tries the members in turn",
     forwards: true,
+    client: "etcdctl",
+    // `defaultCommandTimeOut` in etcdctl/ctlv3/ctl.go.
+    client_timeout: Some(Duration::from_secs(5)),
     flags: FLAGS,
     differences: DIFFERENCES,
     checked: "batch batch_delay leader_lease max_entries_per_append member_changes members transfer_on_stop",
@@ -88,7 +91,7 @@ const FLAGS: &[Flag] = &[
     flag("snapshot-count", Count, "10000", "snapshot_after"),
     flag("snapshot-catchup-entries", Count, "5000", "trailing_entries"),
     flag("learner", Switch, "false", "catch_up"),
-    flag("command-timeout", Time, "", "workload.timeout"),
+    flag("command-timeout", Time, "5s", "workload.timeout"),
     missing("unsafe-no-fsync", NO_SYNC),
     missing(
         "consistency",

@@ -66,7 +66,7 @@ pub(crate) const SYSTEMS: &[System] = &[
 ];
 
 /// The keys of primary-backup that describe a deployment.
-const OF_DEPLOYMENTS: &str = "clients_reach first_leader voters leading_voter voter_quorum without_data lag lag_bytes replay_time priority sync_priority nosync";
+const OF_DEPLOYMENTS: &str = "clients_reach first_leader voters leading_voter split_vote voter_quorum without_data lag lag_bytes replay_time priority sync_priority nosync";
 
 /// The keys of Raft that a scenario chooses, or that a log does not have.
 const OF_RAFT_USERS: &str =

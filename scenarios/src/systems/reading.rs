@@ -71,6 +71,18 @@ pub(crate) fn read(names: &[String], documents: &[Node]) -> Vec<Reading> {
     all
 }
 
+/// The host of an address such as `1@c1:9093` or `https://[::1]:2379/path`; `None` if a template fills it in.
+fn host_of(address: &str) -> Option<&str> {
+    let rest = address.rsplit("://").next()?.rsplit('@').next()?.split('/').next()?;
+    let has_port = |(_, port): &(&str, &str)| !port.contains(']');
+    let host = rest.rsplit_once(':').filter(has_port).map_or(rest, |(host, _)| host);
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || ".-_:[]".contains(letter);
+    match host {
+        "localhost" | "[::1]" => Some("127.0.0.1"),
+        _ => (!host.is_empty() && host.chars().all(is_plain)).then_some(host),
+    }
+}
+
 pub(super) fn whole_number(text: &str) -> Result<String, &'static str> {
     text.parse::<u64>()
         .map(|number| number.to_string())
@@ -91,7 +103,7 @@ pub(super) fn letters(key: &str) -> String {
 }
 
 impl Reading {
-    fn place(&self, node: &Node) -> String {
+    pub(super) fn place(&self, node: &Node) -> String {
         format!("{}:{}", self.names[node.file], node.line)
     }
 
@@ -135,6 +147,46 @@ impl Reading {
     pub(super) fn count(&mut self, flag: &'static str, node: &Node, count: usize) {
         let counted = node.with(&node.key, &count.to_string());
         self.take(flag, Some(if count <= 1 && node.is_open() { node } else { &counted }), machines);
+    }
+
+    /// Uses the voters at these addresses. Those of one host fail together, so they count as the fewest voters that
+    /// survive the loss of equally many hosts.
+    pub(super) fn count_voters(&mut self, list: &Node, addresses: &[&str]) {
+        let mut on_host: BTreeMap<String, usize> = BTreeMap::new();
+        for (place, address) in addresses.iter().enumerate() {
+            let host = host_of(address).map_or_else(|| place.to_string(), str::to_lowercase);
+            *on_host.entry(host).or_default() += 1;
+        }
+        if on_host.len() == addresses.len() {
+            return self.count(VOTERS, list, addresses.len());
+        }
+
+        let mut sizes = Vec::from_iter(on_host.into_values());
+        sizes.sort_unstable();
+        let (hosts, mut left, mut tolerated) = (sizes.len(), addresses.len(), 0);
+        while let Some(most) = sizes.pop().filter(|most| 2 * (left - most) > addresses.len()) {
+            (left, tolerated) = (left - most, tolerated + 1);
+        }
+        let voters = 2 * tolerated + 1;
+        self.count(VOTERS, list, voters);
+        self.report(format!(
+            "{}: {} voters share {hosts} host{}, so they count as {voters}.",
+            self.place(list),
+            addresses.len(),
+            if hosts == 1 { "" } else { "s" }
+        ));
+    }
+
+    /// Notes whether the racks that a key gives the machines are zones.
+    pub(super) fn take_racks(&mut self, node: &Node, are_zones: bool) {
+        if are_zones && !node.is_conditional {
+            self.file.racks = true;
+        } else {
+            let place = self.place(node);
+            self.report(format!(
+                "{place}: the racks are not known to be zones; racks=true says that they are."
+            ));
+        }
     }
 
     /// Uses the machines of several groups together.
@@ -310,4 +362,25 @@ pub(super) fn containers<'a>(
         }
     }
     all
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::host_of;
+
+    proptest! {
+        #![proptest_config(crate::formats::input::seeded())]
+
+        #[test]
+        fn every_form_of_an_address_has_its_host(
+            before in "(|1@|https://)",
+            host in r"h[a-z0-9.-]{0,9}|\[fe80::[0-9]\]",
+            after in "(|:2379|:2181/kafka)",
+        ) {
+            let address = format!("{before}{host}{after}");
+            prop_assert_eq!(host_of(&address), Some(&*host));
+        }
+    }
 }

@@ -52,7 +52,7 @@ pub(super) fn longest_call(attempt: Duration, retries: Option<u32>, root: &Setti
         let broken = providers.down_at.map_or(Duration::ZERO, |at| at.min(attempt));
         longest = longest + broken + providers.longest_pauses(retries);
     }
-    if providers.obeys_retry_after == Some(true) {
+    if providers.obeys_retry_after.unwrap_or(providers.has_limits()) {
         longest =
             longest + times(super::providers::pace(root)[1] + Duration::from_secs(1), retries);
     }

@@ -98,10 +98,13 @@ pub(crate) fn give(
     Ok(team)
 }
 
-/// Chooses what a case leaves open about its agents: who takes a turn, what a step is, and which of them lie.
+/// Chooses what a case leaves open about its agents: who takes a turn, what a step is, whom they heed, and which of
+/// them lie.
 pub(crate) fn assume_conduct(team: &Team, case: &mut Case<'_>) {
     give::give_all_a_turn(team, case);
     calls::choose_step(case);
+    providers::obey_retry_after(case);
+    roles::heed_vetoes(case);
     liars::choose_in_team(team, case);
 }
 

@@ -98,6 +98,13 @@ fn refuse_large_calls(team: &Team, providers: &Providers, case: &mut Case<'_>) {
     }
 }
 
+/// The SDKs of OpenAI and Anthropic do so without being asked.
+pub(super) fn obey_retry_after(case: &mut Case<'_>) {
+    if read(case.root).has_limits() {
+        case.assume(key::OBEYS_RETRY_AFTER.path, &json!(true), "agents obey Retry-After");
+    }
+}
+
 pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
     let providers = read(case.root);
     refuse_slips(team, &providers, case);
@@ -118,13 +125,6 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
         &format!("retries back off from {backoff}"),
     );
     case.assume("workload.call_jitter", &json!(true), "pauses have jitter");
-
-    if providers.has_limits() && providers.obeys_retry_after.is_none() {
-        case.remark(
-            "workload.obeys_retry_after",
-            "agents ignore Retry-After (obeys_retry_after=true)",
-        );
-    }
 
     if gives_up(case) {
         let retries = sim_core::call_failures::CallFailures::RETRIES;

@@ -81,6 +81,16 @@ fn name_kept_ballots(case: &mut Case<'_>) {
     }
 }
 
+/// Lets a veto count under any rule.
+pub(super) fn heed_vetoes(case: &mut Case<'_>) {
+    let has_veto = case.root.at(key::VOTERS_VETO.path).is_some_and(|it| !items(it).is_empty());
+    if let Some(rule) = at_mut(case.root, key::RULE.path).filter(|_| has_veto)
+        && let Some(text) = text_of(rule).filter(|text| !text.contains("veto("))
+    {
+        rule.value = Value::Text(format!("veto({text})"));
+    }
+}
+
 /// `all` and `last` among the holders of a veto.
 fn resolve_vetoes(case: &mut Case<'_>, nodes: u32) {
     const PATH: &str = key::VOTERS_VETO.path;

@@ -220,6 +220,7 @@ fn search_and_tell(
     let of_cancelled =
         folder::keep_cancelled(options.out, scenario, cancelled.map(|case| &case.point));
     let found = client.found_in(report, scenario, kinds);
+    let status = if status.passes() && !found.gaps.is_empty() { Status::Undecided } else { status };
 
     // A limit of the real machine is no finding, since it would not repeat.
     for point in &scenario.points {

@@ -20,26 +20,23 @@ fn kinds(found: &Found) -> [Vec<(&'static str, u64)>; 2] {
     [reached, untried]
 }
 
+/// The kinds of fault that a test has named, and that no run has tested.
+pub(super) fn untested(found: &Found) -> Vec<String> {
+    let [_, untried] = kinds(found);
+    let named = untried.iter().filter(|(kind, _)| found.runs > 0 && found.named.contains(kind));
+    named
+        .map(|(kind, _)| format!("`{kind}` never reached the code in {} runs", found.runs))
+        .collect()
+}
+
 /// Why a pass shows less than it seems to.
 pub fn warnings(found: &Found) -> Vec<String> {
     let (runs, mut warnings) = (found.runs, Vec::new());
-    let [_, untried] = kinds(found);
-    for (kind, _) in untried.iter().filter(|(kind, _)| runs > 0 && found.named.contains(kind)) {
-        warnings
-            .push(format!("`{kind}` never reached the code in {runs} runs, so it was not tested"));
-    }
-
     for doubt in &found.evidence.doubts {
         warnings.push(format!(
             "in {} of {runs} runs, {}; in the first, {}. {}",
             doubt.runs, doubt.what, doubt.first, doubt.advice
         ));
-    }
-
-    // Under dense faults most operations may fail.
-    let [succeeded, all] = found.calm_operations;
-    if succeeded * 2 < all && found.gaps.is_empty() {
-        warnings.push(format!("without any fault, only {succeeded} of {all} operations succeeded"));
     }
     warnings
 }

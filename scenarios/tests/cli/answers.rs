@@ -76,6 +76,33 @@ fn five_real_models_give_the_published_counts() {
 }
 
 #[test]
+#[ignore = "needs ../shared/data/answers"]
+fn the_usual_correlation_is_that_of_five_real_models() {
+    let table = std::fs::read_to_string(crate::driver::third_party("data/answers/mmlu-pro.csv"));
+    let mut is_right = std::collections::BTreeMap::<String, Vec<(String, f64)>>::new();
+    for row in crate::trials::rows(&table.unwrap()) {
+        let score = f64::from(row["answer"] == row["truth"]);
+        is_right.entry(row["agent"].clone()).or_default().push((row["question"].clone(), score));
+    }
+    let mut models = Vec::from_iter(is_right.into_values());
+    models.iter_mut().for_each(|answers| answers.sort_by(|one, other| one.0.cmp(&other.0)));
+
+    let mut correlations = Vec::new();
+    for (place, one) in models.iter().enumerate() {
+        for other in &models[..place] {
+            let mean = |of: fn(f64, f64) -> f64| {
+                one.iter().zip(other).map(|(a, b)| of(a.1, b.1)).sum::<f64>() / one.len() as f64
+            };
+            let (a, b, both) = (mean(|a, _| a), mean(|_, b| b), mean(|a, b| a * b));
+            correlations.push((both - a * b) / (a * (1.0 - a) * b * (1.0 - b)).sqrt());
+        }
+    }
+    let percent = 100.0 * correlations.iter().sum::<f64>() / correlations.len() as f64;
+    let line = "voting agents=5 competence=80% right=mean>90% --no-figures";
+    Desk::new("answers-usual").says(line, 20, &format!("with correlation={percent:.0}%"));
+}
+
+#[test]
 fn only_a_rule_that_always_decides_is_ranked() {
     let desk = desk("answers-ranked");
     desk.says(

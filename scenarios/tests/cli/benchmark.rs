@@ -8,7 +8,8 @@ use crate::driver::Desk;
 pub(crate) const STEADY: &str = "steady_throughput_per_s";
 
 pub(crate) fn metrics<const N: usize>(desk: &Desk, line: &str, names: [&str; N]) -> [f64; N] {
-    let words = Vec::from_iter(["run", "--format", "json"].into_iter().chain(line.split(' ')));
+    let words =
+        Vec::from_iter(["run", "--no-fail", "--format", "json"].into_iter().chain(line.split(' ')));
     let run: Json = serde_json::from_str(&desk.synod(&words).exits(0).out).expect("JSON");
     names.map(|name| {
         run["metrics"][name]["value"].as_f64().unwrap_or_else(|| panic!("no {name} in {run}"))
@@ -477,20 +478,22 @@ fn mysticeti_waits_for_a_silent_leader_but_not_for_a_killed_one() {
 fn a_setting_that_limits_a_side_is_named() {
     let desk = Desk::new("limiting-settings");
     let network = "latency=20ms uplink=100Mbit warm_up=1s seeds=0..1 --no-figures";
-    for (line, part) in sample(
+    for (line, code, part) in sample(
         1,
         [
             (
                 "compare hotstuff mysticeti nodes=4 payload=512B rate=2000/s workload.until=4s",
+                20,
                 "raise batch",
             ),
             (
                 "curve pbft nodes=7 payload=4kB crash=n6 workload.until=8s view_change_timeout=130ms",
+                0,
                 "view_change_timeout=130ms is too short",
             ),
         ],
     ) {
-        desk.says(&format!("{line} {network}"), 0, part);
+        desk.says(&format!("{line} {network}"), code, part);
     }
     if is_whole_range() {
         desk.says("curve raft nodes=3 message_cost=1ms --no-figures", 0, "Sending costs nothing");

@@ -85,6 +85,11 @@ fn runs_that_were_too_short_name_a_horizon_that_is_enough() {
     let text = "horizon = \"20s\"\nliveness_timeout = \"10s\"\n\
                 protocol = { kind = \"raft\", nodes = 5 }\n\
                 [[fault]]\nkind = \"partition\"\nat = \"15s\"\ngroups = [[\"n0\", \"n1\"], [\"n2\", \"n3\"]]\n";
+    // No quorum remains, which needs no longer run.
+    desk.put("lost.toml", text);
+    desk.says("test lost.toml --seeds 0..5", 11, "never recovers");
+
+    let text = format!("{text}[expect]\noutage = \"min >= 0s\"\n");
     desk.put("short.toml", text);
     let said = desk.verbose(&["test", "short.toml", "--seeds", "0..5"]).exits(20);
     let (_, needed) = said.out.split_once("needs a horizon of at least ").expect("a horizon");
@@ -111,7 +116,16 @@ fn the_users_of_a_region_that_is_cut_off_have_an_outage_as_long_as_the_cut() {
     let cut =
         "fault=[{ at = \"10s\", for = \"30s\", kind = \"partition\", groups = [[\"zone eu\"]] }]";
     let regions = "network.regions=[\"eu\", \"us\", \"asia\"]";
-    let more = ["--set", regions, "--set", cut, "--seeds", size("0..1", "0..6"), "--no-figures"];
+    let more = [
+        "--set",
+        regions,
+        "--set",
+        cut,
+        "--seeds",
+        size("0..1", "0..6"),
+        "--no-figures",
+        "--no-fail",
+    ];
     let said = tried("sweep", case, &more).exits(0);
     let cells = |start: &str| -> Vec<String> {
         let row = said.out.lines().rfind(|line| line.starts_with(start)).expect("a row");

@@ -86,7 +86,7 @@ fn times_that_did_not_end_are_counted_and_are_no_times() {
     let metric = ["--metric", "failover_ms", "--metric", "last_decide_ms:mean"];
     let arguments =
         [&["compare", "log.toml", "lost.toml", "--seeds", "0..20"], &metric[..]].concat();
-    let said = desk.verbose(&arguments).exits(0);
+    let said = desk.verbose(&arguments).exits(11);
     assert!(said.out.contains("left out as unfinished: 0 in log, 20 in lost"), "{}", said.out);
     assert!(said.out.contains("too few samples (0 < 2)"), "{}", said.out);
 }
@@ -246,7 +246,7 @@ fn what_the_seeds_cannot_tell_is_named_before_and_after() {
     desk.put("chaos.toml", text);
     let count = size(6, 12);
     let seeds = format!("0..{count}");
-    let said = desk.verbose(&["compare", "chaos.toml", "--seeds", &seeds]).exits(0);
+    let said = desk.verbose(&["compare", "chaos.toml", "--seeds", &seeds]).exits(20);
     let hidden = "too small to be seen in these runs: differences up to ";
     assert!(said.out.replace("\n      ", " ").contains(hidden), "{}", said.out);
     let sweep = ["sweep", "chaos.toml", "--seeds", &seeds, "--no-figures"];
@@ -259,7 +259,7 @@ fn what_the_seeds_cannot_tell_is_named_before_and_after() {
 
 /// The screen of a comparison, without what was assumed.
 fn screen(desk: &Desk, words: &str) -> String {
-    let said = desk.says(&format!("compare {words} --no-figures"), 0, "");
+    let said = desk.says(&format!("compare {words} --no-figures --no-fail"), 0, "");
     said.out.split("\nassumed").next().unwrap_or_default().to_owned()
 }
 
@@ -294,7 +294,9 @@ fn metric_follows_from_the_problem_and_its_faults() {
             ),
         ],
     ) {
-        let line = format!("compare {words} seeds=0..2 --no-figures --no-extra-runs --format json");
+        let line = format!(
+            "compare {words} seeds=0..2 --no-figures --no-extra-runs --no-fail --format json"
+        );
         let document: Json = serde_json::from_str(&desk.says(&line, 0, "").out).expect("JSON");
         let conclusion = &document["conclusion"];
         assert_eq!(conclusion["metric"], metric, "{words}");
@@ -386,7 +388,7 @@ fn harm_has_no_check_mark() {
         ],
     ) {
         let text = flat(&screen(&desk, &format!("{words} seeds=0..2")));
-        assert!(text.contains(part) && text.contains('○') && !text.contains('✓'), "{text}");
+        assert!(text.contains(part) && text.contains(['○', '?']) && !text.contains('✓'), "{text}");
     }
 }
 

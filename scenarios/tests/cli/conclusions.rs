@@ -120,9 +120,9 @@ fn commands_reach_one_conclusion() {
 fn stored_sides_keep_their_conclusion() {
     let desk = Desk::new("conclusion-stored").verbatim();
     for name in ["raft", "pbft"] {
-        ask(&desk, &format!("{name} duration=2s seeds=0..2 --no-figures -o {name}")).exits(0);
+        ask(&desk, &format!("{name} duration=2s seeds=0..2 --no-figures -o {name}")).exits(20);
     }
-    let said = desk.says("compare raft/latest pbft/latest", 0, "liveness undecided");
+    let said = desk.says("compare raft/latest pbft/latest", 20, "UNDECIDED: termination");
     assert!(!said.out.contains("PASS on every side"), "{}", said.out);
 }
 
@@ -132,14 +132,15 @@ fn screens_show_the_conclusion_of_the_sweep() {
     let stale = "quorum-store nodes=3 read_quorum=1 write_quorum=1 loss=20%";
     let mut errors = Vec::new();
     for (line, part) in [
-        ("compare raft multi-paxos duration=2s seeds=0..6", "liveness undecided"),
+        ("compare raft multi-paxos duration=2s seeds=0..6", "UNDECIDED: termination"),
         ("compare raft multi-paxos regions=eu,us,asia partition=eu seeds=0..2", "cut off get no"),
         (&format!("run {stale} --seed 1"), "of the reads were stale"),
-        ("run raft duration=2s --seed 1", "liveness undecided"),
+        ("run raft duration=2s --seed 1", "UNDECIDED: termination"),
         ("run raft regions=eu,us,asia partition=eu", "cut off got no"),
         ("run server rate=2000/s", "Overloaded"),
     ] {
-        let said = ask(&desk, line).exits(0);
+        let is_open = part.starts_with("UNDECIDED") || part == "Overloaded";
+        let said = ask(&desk, line).exits(if is_open { 20 } else { 0 });
         let text = said.out.split_whitespace().collect::<Vec<_>>().join(" ");
         let is_false = ["PASS on every side", "No fault was injected in this run, so it says"]
             .map(|claim| text.contains(claim));
@@ -237,12 +238,12 @@ fn growing_backlog_is_overload() {
     for (line, code, is_overloaded) in sample(
         2,
         [
-            ("server rate=2000/s", 0, true),
+            ("server rate=2000/s", 20, true),
             ("server rate=800/s", 0, false),
-            ("tendermint like=cometbft nodes=4 crash=n1 batch=100", 0, true),
+            ("tendermint like=cometbft nodes=4 crash=n1 batch=100", 20, true),
             ("tendermint like=cometbft nodes=4 crash=n1 batch=100 rate=5/s", 0, false),
             ("raft message_cost=2ms rate=2000/s", 11, true),
-            ("server rate=2000/s pause=all for=100ms", 0, true),
+            ("server rate=2000/s pause=all for=100ms", 20, true),
             // Outages and clients that are cut off also leave requests open.
             ("raft pause=all at=7s for=3s workload.until=9s", 0, false),
             ("raft pause=all at=6s for=2s workload.until=9s", 0, false),

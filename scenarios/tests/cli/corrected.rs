@@ -175,25 +175,14 @@ fn a_fault_word_replaces_that_of_a_built_in_scenario_and_adds_to_a_file() {
 }
 
 #[test]
-fn a_veto_that_the_rule_does_not_count_is_named() {
-    let desk = Desk::new("ignored-veto").verbatim();
-    let vote = "voting nodes=3 voters.veto=2 options=a,r opinions=a,a,r";
-    desk.says(
-        &format!("{vote} rule=majority --seed 0"),
-        0,
-        "voters.veto has no effect under majority",
-    );
-    desk.says(
-        &format!("{vote} rule=majority seeds=0..2 --no-figures"),
-        0,
-        "write 'rule=veto(majority)'",
-    );
-    let counted = desk.says(
-        &format!("{vote} rule=veto(majority) seeds=0..2 --no-figures"),
-        0,
-        "do not decide a, since n2 vetoes it",
-    );
-    assert!(!counted.out.contains("no effect"), "{}", counted.out);
+fn a_veto_counts_under_any_rule() {
+    let desk = Desk::new("heeded-veto").verbatim();
+    let vote = "voting nodes=3 voters.veto=2 options=a,r opinions=a,a,r seeds=0..2 --no-figures";
+    for rule in ["majority", "veto(majority)"] {
+        desk.says(&format!("{vote} rule={rule}"), 0, "do not decide a, since n2 vetoes it");
+    }
+    let review = "approval-with-veto agents=a,b,c opinions=approve,approve,reject veto=c seeds=2";
+    desk.says(&format!("{review} rule=majority --no-figures"), 0, "decide reject, since c vetoes");
 }
 
 #[test]
@@ -507,7 +496,7 @@ fn an_unsafe_side_is_not_ranked() {
     let desk = Desk::new("not-ranked").verbatim();
     let said = desk.says(
         "compare oral_messages signed_messages lie=2 seeds=0..10",
-        0,
+        10,
         "Not ranked: oral_messages violates safety",
     );
     assert!(

@@ -112,17 +112,12 @@ fn the_latency_under_crashed_leaders_has_its_closed_form() {
 }
 
 #[test]
-fn compared_sides_have_one_pacing_and_a_protocol_alone_keeps_its_own() {
+fn a_protocol_keeps_its_pacing_in_any_company() {
     let desk = Desk::new("pacing-shared");
     desk.put("both.toml", "protocol = ['hotstuff', 'jolteon']");
     let words = "nodes=4 crash=n1 seeds=0..2 --no-figures";
     for sides in sample(1, ["hotstuff jolteon", "compare jolteon hotstuff", "both.toml"]) {
-        let said = desk.says(&format!("{sides} {words}"), 0, "leaders keep 4 views");
-        assert!(
-            said.out.contains("doubles after each failed view")
-                && !said.out.contains("new leader in"),
-            "{said:?}"
-        );
+        desk.says(&format!("{sides} {words}"), 0, "a new leader in each view");
     }
     let alone = desk.says(&format!("jolteon {words}"), 0, "a new leader in each view");
     assert!(alone.out.contains("doubles after 2 failed views"), "{alone:?}");

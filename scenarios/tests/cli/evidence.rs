@@ -23,7 +23,7 @@ fn a_load_that_cannot_notice_an_outage_leaves_its_limit_undecided() {
     if !is_whole_range() {
         return;
     }
-    let review = "review patroni rto<5s layouts=east:3 failures=node seeds=2";
+    let review = "review patroni client=polling rto<5s rpo<1h layouts=east:3 failures=node seeds=2";
     desk.says(&format!("{review} think=60s"), 20, "think=100ms would decide it");
     desk.says(&format!("{review} think=100ms"), 12, "does not meet RTO < 5 s");
 }
@@ -40,11 +40,11 @@ fn a_fault_after_the_load_decides_no_limit() {
 #[test]
 fn a_load_that_covers_a_part_of_the_fault_decides_no_limit() {
     let desk = Desk::new("evidence-part");
-    let cut = "sentinel partition=leader for=45s at=10s rpo<3s";
+    let cut = "sentinel partition=leader for=45s at=10s lag=1ms rpo<3s";
     let crash = "etcd election-timeout=4000 crash=leader at=59.9s availability>99% rate=20/s";
     let cases = [
         (
-            "patroni ttl=70 crash=leader at=5s start=90s rto<25s".to_owned(),
+            "patroni ttl=70 client=polling crash=leader at=5s start=90s rto<25s rpo<1h".to_owned(),
             "begins after the fault at 5 s",
         ),
         (format!("{cut} workload.until=9s"), "ends before the fault at 10 s"),
@@ -52,7 +52,8 @@ fn a_load_that_covers_a_part_of_the_fault_decides_no_limit() {
         (format!("{crash} duration=60s"), "ends during the outage"),
         (format!("{crash} workload.until=60s"), "ends during the outage"),
         (
-            "review sentinel rpo<3s layouts=a:1,b:1,c:1 failures=cut requests=20".to_owned(),
+            "review sentinel lag=1ms rpo<3s layouts=a:1,b:1,c:1 failures=cut requests=20"
+                .to_owned(),
             "ends before the fault",
         ),
     ];
@@ -63,8 +64,9 @@ fn a_load_that_covers_a_part_of_the_fault_decides_no_limit() {
 
 #[test]
 fn a_harmless_fault_does_not_stand_for_one_without_effect() {
-    let line = "etcd election-timeout=4000 crash=n4 crash=leader at=0s rto<3s seeds=2";
-    Desk::new("evidence-idle").says(line, 20, "fault 2 had no effect");
+    let line =
+        "etcd election-timeout=4000 crash=n4 crash=leader at=0s first_leader=n0 rto<3s seeds=2";
+    Desk::new("evidence-idle").says(line, 20, "fault 2 (crash leader) had no effect");
 }
 
 #[test]
@@ -83,7 +85,7 @@ fn a_gate_passes_only_if_its_clients_could_have_noticed_the_change() {
         let said = desk.synod(&words).exits(code).out;
         assert!(Vec::from_iter(said.split_whitespace()).join(" ").contains(reason), "{said}");
     };
-    let sides = "compare etcd election-timeout=1000,3000 crash=leader seeds=10";
+    let sides = "compare etcd election-timeout=1000,3000 timeout=500ms crash=leader seeds=10";
     gate(&format!("{sides} think=30s"), "rto=p50 +10%", 20, "ask only every 30 s");
     let rate = size("5/s", "20/s");
     gate(&format!("{sides} rate={rate}"), "rto=p50 +10%", 12, "limit exceeded");
@@ -99,7 +101,7 @@ fn a_gate_passes_only_if_its_clients_could_have_noticed_the_change() {
     {
         for (folder, timeout) in [("before", 1000), ("after", 3000)] {
             let sweep = format!(
-                "etcd election-timeout={timeout} crash=leader rate=20/s seeds=10{until} -o {folder}"
+                "etcd election-timeout={timeout} timeout=500ms crash=leader rate=20/s seeds=10{until} -o {folder}"
             );
             desk.says(&sweep, 0, "PASS");
         }
@@ -128,7 +130,8 @@ fn a_pass_says_what_it_does_not_cover() {
 #[test]
 fn a_load_without_writes_decides_no_limit_on_lost_writes() {
     let desk = Desk::new("evidence-no-writes");
-    let question = "patroni regions=a,b,c round_trip=20ms partition=a for=60s rpo<3s seeds=2";
+    let question =
+        "patroni regions=a,b,c round_trip=20ms partition=a for=60s lag=10ms rpo<3s seeds=2";
     desk.says(&format!("{question} reads=100%"), 20, "nothing is written");
 
     if !is_whole_range() {
@@ -137,7 +140,7 @@ fn a_load_without_writes_decides_no_limit_on_lost_writes() {
     desk.says(&format!("{question} think=200s workload.until=400s"), 20, "only every 200 s");
     desk.says(question, 12, "FAIL");
 
-    let rare = "patroni partition=leader for=60s rpo<5s reads=99% seeds=3";
+    let rare = "patroni partition=leader for=60s lag=1ms rpo<5s reads=99% seeds=3";
     desk.says(rare, 20, "clients write only every 10 s");
 }
 
@@ -183,6 +186,8 @@ fn a_fault_at_a_fixed_time_meets_a_lease_in_any_phase() {
     desk.says(&format!("{question} takeover<62s"), 0, "Limit met");
 
     let question = "lease lock=true lease=60s renew=never crash=leader at=59s seeds=20";
+    desk.says(question, 10, "two workers hold the lock at once");
+    let question = format!("{question} two_holders<1h");
     desk.says(&format!("{question} takeover<20s"), 12, "FAIL");
     desk.says(&format!("{question} takeover<62s"), 0, "Limit met");
 }
@@ -246,7 +251,7 @@ fn sampled_shares_show_their_uncertainty() {
     // After a crash, the 80 % of a substitute and those 81.92 % are too close for these runs.
     let advice = document["answer"].as_str().expect("sentences");
     assert!(!advice.to_lowercase().contains("vote is right more often"), "{advice}");
-    let said = desk.says(&format!("{team} seeds=2"), 0, "Too few runs to rank");
+    let said = desk.says(&format!("{team} seeds=2"), 20, "Too few runs to rank");
     assert!(!said.out.contains("Cheapest"), "{}", said.out);
 }
 
@@ -262,7 +267,7 @@ fn only_a_backlog_that_grows_is_an_overload() {
     let desk = Desk::new("evidence-overload");
     let said = desk.says("pbft nodes=4 latency=50ms rate=200/s seeds=3", 0, "PASS");
     assert!(!said.out.to_lowercase().contains("overloaded"), "{}", said.out);
-    desk.says("raft nodes=3 rate=100/s payload=1kB uplink=1Mbit seeds=3", 0, "Overloaded");
+    desk.says("raft nodes=3 rate=100/s payload=1kB uplink=1Mbit seeds=3", 20, "Overloaded");
 }
 
 #[test]
@@ -316,7 +321,7 @@ fn a_chart_draws_the_figure_of_a_limit_and_no_costs() {
         ("raft crash=leader rto<1s", 0, "RTO &lt; 1 s: met"),
         ("raft crash=leader election_timeout=200ms..400ms,2s..4s rto<1s", 12, "met with"),
         ("raft crash=leader nodes=3,5,7 rto<1s", 0, "met in every configuration"),
-        ("compare raft etcd crash=leader rto<1s", 0, "met with raft"),
+        ("compare raft etcd crash=leader rto<1s", 12, "met with raft"),
     ];
     for (line, code, title) in sample(1, lines) {
         desk.says(&format!("{line} seeds=3 --chart it.svg"), code, "it.svg");

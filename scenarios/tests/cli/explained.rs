@@ -73,7 +73,7 @@ fn a_stall_names_its_property_and_its_node() {
     );
 
     let compared =
-        desk.says(&format!("compare {cut} pre_vote=false,true seeds=2 --no-figures"), 0, "stalls");
+        desk.says(&format!("compare {cut} pre_vote=false,true seeds=2 --no-figures"), 11, "stalls");
     let compared = flat(&compared.out);
     assert!(compared.contains("pre_vote=true, seed 0, violates totality: "), "{compared}");
     assert!(compared.split_once("totality: ").is_some_and(|(_, rest)| rest[..120].contains("n2")));
@@ -181,7 +181,7 @@ fn a_comparison_draws_a_dot_for_each_run() {
     let desk = Desk::new("account-spread");
     let draw = |seeds: u32| {
         desk.says(
-            &format!("compare raft pbft duration=3s seeds={seeds} --chart bars.svg"),
+            &format!("compare raft pbft workload.until=3s seeds={seeds} --chart bars.svg"),
             0,
             "bars.svg",
         );
@@ -275,7 +275,7 @@ fn a_first_screen_has_the_size_of_a_fault_and_no_span_of_a_single_write() {
         0,
         "disk-slow leader ×100 for 5 s",
     );
-    desk.says("patroni lag=200ms crash=primary seeds=5", 0, "1 acknowledged write was lost");
+    desk.says("patroni lag=200ms crash=primary seeds=5", 10, "1 acknowledged write was lost");
 }
 
 #[test]
@@ -320,7 +320,11 @@ fn writes_that_a_crash_loses_are_explained_by_the_missing_sync() {
         // The page cache outlives the process, so nothing is lost.
         ("run kafka kill=all for=5s", false),
     ] {
-        assert_eq!(flat(&desk.says(line, 0, "").out).contains(cause), is_told, "{line}");
+        assert_eq!(
+            flat(&desk.says(&format!("{line} --no-fail"), 0, "").out).contains(cause),
+            is_told,
+            "{line}"
+        );
     }
 }
 
@@ -361,9 +365,8 @@ fn a_tie_of_medians_does_not_hide_the_tail() {
         let command = format!("compare raft {words} latency=20ms seeds=12 --no-figures");
         flat(&desk.says(&command, 0, "a tie").out)
     };
-    let unequal = answer("nodes=3,5");
-    assert!(unequal.contains("unequal numbers of clients: try clients=5."), "{unequal}");
-    assert!(!answer("nodes=3,5 clients=5").contains("unequal numbers"));
+    // More clients make more first requests, which are left out.
+    assert!(!answer("nodes=3,5").contains("Latency p99: "));
 
     let lossy = answer("loss=0%,1%");
     assert!(lossy.contains("Latency p99: ") && lossy.contains("significantly better"), "{lossy}");

@@ -33,8 +33,9 @@ fn a_planted_bug_gives_an_order_that_other_commands_take() {
         desk.synod(&["test", "found.toml"]).exits(0);
         let traced = desk.synod(&["trace", "found.toml"]).exits(0).out;
         assert!(traced.contains(&format!("✗ FAIL: {property}")), "{traced}");
-        desk.synod(&["trace", "found.toml", "--save", "found.trace"]).exits(0);
-        desk.synod(&["replay", "found.trace"]).exits(0);
+        let saved = format!("{mutant}.trace");
+        desk.synod(&["trace", "found.toml", "--save", &saved]).exits(0);
+        desk.synod(&["replay", &saved]).exits(0);
     }
 
     if !is_whole_range() {

@@ -94,14 +94,14 @@ fn what_the_last_in_sync_replica_loses_is_lost_everywhere() {
         return;
     }
 
-    Runs::of("kafka crash=all at=40s for=10s", 0).seconds(LOST_SPAN, 0.0, 30.0);
+    Runs::of("kafka crash=all at=40s for=10s", 10).seconds(LOST_SPAN, 0.0, 30.0);
     Runs::of("kafka kill=all at=40s for=10s", 0).is(LOST, 0.0);
 }
 
 /// etcd notices an expiry within 0.5 s, and a candidate waits 2 s for the silent primary.
 #[test]
 fn patroni_steps_down_before_its_key_expires() {
-    Runs::of("patroni partition=leader for=43s", 0)
+    Runs::of("patroni client=polling partition=leader for=43s", 10)
         .seconds(LOST_SPAN, 11.7, 21.7)
         .seconds(OUTAGE, 22.0, 32.5)
         .is("two_primaries_ms", 0.0);
@@ -109,13 +109,15 @@ fn patroni_steps_down_before_its_key_expires() {
         return;
     }
 
-    Runs::of("patroni crash=leader", 0).seconds("failover_ms", 22.0, 32.5);
-    Runs::of("patroni ttl=60 loop_wait=40 crash=leader", 0).seconds("failover_ms", 22.0, 62.5);
-    Runs::of("patroni synchronous_mode=on partition=leader for=43s", 0)
+    Runs::of("patroni crash=leader", 12).seconds("failover_ms", 22.0, 32.5);
+    Runs::of("patroni ttl=60 loop_wait=40 crash=leader", 12).seconds("failover_ms", 22.0, 62.5);
+    Runs::of("patroni client=polling synchronous_mode=on partition=leader for=43s", 0)
         .is(LOST, 0.0)
         .seconds(OUTAGE, 22.0, 32.5);
     // The controller takes another 0.9 s to start.
-    Runs::of("patroni crash=controller for=60s", 0).is(LOST, 0.0).seconds(OUTAGE, 39.2, 49.2);
+    Runs::of("patroni client=polling crash=controller for=60s", 0)
+        .is(LOST, 0.0)
+        .seconds(OUTAGE, 39.2, 49.2);
 }
 
 #[test]
@@ -123,7 +125,7 @@ fn redis_spreads_an_empty_primary_and_bounds_a_loss_by_the_lag() {
     // The load begins at 1 s.
     Runs::of(
         "sentinel client=polling down-after-milliseconds=20000 wipe=leader at=10950ms for=14s",
-        0,
+        10,
     )
     .is(LOST, 100.0)
     .seconds(OUTAGE, 14.0, 14.0);
@@ -131,11 +133,11 @@ fn redis_spreads_an_empty_primary_and_bounds_a_loss_by_the_lag() {
         return;
     }
 
-    Runs::of("sentinel min-replicas-to-write=1 partition=leader for=60s", 0)
+    Runs::of("sentinel min-replicas-to-write=1 partition=leader for=60s", 10)
         .seconds(LOST_SPAN, 10.0, 11.0);
     Runs::of(
         "sentinel client=polling clients_reach=larger-side partition=leader at=5050ms for=60s",
-        0,
+        12,
     )
     .is(LOST, 0.0)
     .seconds(OUTAGE, 31.2, 32.2);
@@ -251,9 +253,10 @@ fn raft_hands_over_only_where_its_system_does() {
 fn the_typical_run_has_the_median_loss() {
     let desk = Desk::new("failover-typical").verbatim();
     let rate = size("5/s", "20/s");
-    let line =
-        format!("patroni partition=leader for=70s rate={rate} reads=0% --seeds 0..9 --no-figures");
-    let said = desk.says(&line, 0, "typical seed");
+    let line = format!(
+        "patroni client=polling partition=leader for=70s rate={rate} reads=0% --seeds 0..9 --no-figures"
+    );
+    let said = desk.says(&line, 10, "typical seed");
     let lost = crate::clusters::sample(&desk.text("results/latest/runs.csv"), LOST);
     assert!(lost[0] < lost[4] && lost[4] < lost[8], "{lost:?}");
     assert!(said.out.contains(&format!("{} writes", lost[4])), "{lost:?}\n{}", said.out);
@@ -279,15 +282,19 @@ fn voters_are_lost_with_their_machines() {
         &[
             ("sentinel think=1s nodes=2 crash=leader", 11, "1 of 2 voters remain"),
             (sites, 11, "never recovers: 2 of 4 voters remain"),
-            (&format!("{sites} voters=a:1,b:2 rto<40s"), 0, "Limit met"),
+            (&format!("{sites} voters=a:1,b:2 client=polling rto<40s rpo<1h"), 0, "Limit met"),
             (&format!("{sites} voters=a:3"), 3, "a number up to 2"),
-            ("patroni think=1s crash=leader", 0, "the controller stands apart"),
-            ("sentinel think=1s nodes=2 kill=leader rto<33s", 0, "Limit met"),
+            ("patroni think=1s crash=leader rpo<1h", 0, "the controller stands apart"),
+            (
+                "sentinel think=1s nodes=2 kill=leader split_vote=false rto<33s rpo<1h",
+                0,
+                "Limit met",
+            ),
             ("sentinel think=1s nodes=5 quorum=2 crash=[n0,n1,n2]", 11, "2 of 5 voters remain"),
             ("sentinel think=1s quorum=3 crash=leader", 11, "2 of 3 voters remain"),
             (
                 "sentinel think=1s cut=n0:n1 at=5s for=50s cut=n0:n2 at=5s for=50s",
-                0,
+                10,
                 "two primaries",
             ),
             (
@@ -296,7 +303,7 @@ fn voters_are_lost_with_their_machines() {
                 "no clients at a witness",
             ),
             (
-                "etcd regions=us-east-1a,us-east-1b,us-east-1c crash=us-east-1a rto=5s",
+                "etcd regions=us-east-1a,us-east-1b,us-east-1c crash=us-east-1a rto=6s",
                 0,
                 "Limit met",
             ),
@@ -313,9 +320,9 @@ fn a_replica_that_is_far_behind_is_not_promoted() {
         1,
         &[
             (&format!("{lagging} payload=100kB"), 11, "never recovers"),
-            (&format!("{lagging} payload=100B"), 0, "were lost"),
+            (&format!("{lagging} payload=100B"), 10, "were lost"),
             (&format!("{detached} at=120s"), 11, "never recovers"),
-            (&format!("{detached} at=60s"), 0, "were lost"),
+            (&format!("{detached} at=60s"), 10, "were lost"),
             ("patroni think=1s priority=1,0,0 crash=leader", 11, "never recovers"),
         ],
     );
@@ -334,7 +341,7 @@ fn a_stall_says_that_every_replica_is_barred() {
 
 #[test]
 fn a_crash_loses_the_replication_lag() {
-    Runs::of("patroni lag=2s crash=leader at=9050ms", 0).is(LOST, 20.0);
+    Runs::of("patroni lag=2s crash=leader at=9050ms", 10).is(LOST, 20.0);
     let line =
         "patroni regions=a,b,c round_trip=100ms clients=1 think=5ms reads=0% crash=a at=5s rpo=0";
     says("failover-lag", &[(line, 12, "replication lag 50 ms")]);
@@ -352,9 +359,10 @@ fn the_rpo_does_not_depend_on_the_luck_of_the_runs() {
             ("cassandra consistency=one crash=1 rpo=0", 12, "rpo"),
             ("patroni think=1s crash=leader rpo=0", 12, lag),
             ("patroni think=1s crash=leader for=60s rpo=0", 12, lag),
-            ("patroni think=1s crash=leader rpo<1s", 0, lag),
+            ("patroni think=1s crash=leader rpo<1s", 20, "lag= gives yours"),
+            ("patroni think=1s crash=leader lag=1ms rpo<1s", 0, lag),
             ("patroni think=1s crash=leader for=2s rpo=0", 0, "Limit met"),
-            ("patroni think=1s crash=n2 rpo=0", 0, "Limit met"),
+            ("patroni think=1s crash=n2 first_leader=n0 rpo=0", 0, "Limit met"),
             ("patroni think=1s synchronous_mode=on crash=leader rpo=0", 0, "Limit met"),
             ("cassandra nodes=3 consistency=quorum crash=all for=5s rpo<9s", 12, "it is 10 s"),
             ("riak crash=all for=5s rpo<1s", 12, "not yet synced"),
@@ -394,7 +402,7 @@ fn valid_settings_of_the_systems_run() {
         "failover-settings",
         2,
         &[
-            (&format!("{quorum} crash=n1 rto<2s"), 0, "Limit met"),
+            (&format!("{quorum} crash=n1 first_leader=n0 rto<2s"), 0, "Limit met"),
             (&format!("{quorum} crash=n0 rpo=0"), 0, "Limit met"),
             (&format!("{quorum} crash=[n0,n1]"), 11, "never recovers"),
             ("patroni ttl=20 failsafe_mode=false", 0, "loop_wait in effect: 1 s"),
@@ -407,7 +415,7 @@ fn valid_settings_of_the_systems_run() {
 
     Runs::of("patroni synchronous_mode=on synchronous_commit=remote_write workload.until=3s", 0)
         .is("decide_p50_ms", 4.0 + 3.0);
-    Runs::of("kafka acks=0 timeout=100ms crash=leader", 0).seconds(LOST_SPAN, 6.8, 8.9);
+    Runs::of("kafka acks=0 timeout=100ms crash=leader", 10).seconds(LOST_SPAN, 6.8, 8.9);
     Runs::of("riak nodes=3 workload.until=3s", 0).span("decide_p50_ms", [4.0, 4.0], 0.0);
 }
 

@@ -42,7 +42,8 @@ fn what_is_no_scenario_is_refused() {
         ],
     ) {
         let said = desk.synod(&["run", file]).exits(3);
-        assert!(said.err.contains("Nothing was run."), "{file}: {}", said.err);
+        let reason = if file == "latin1.toml" { "is not UTF-8" } else { "Nothing was run." };
+        assert!(said.err.contains(reason), "{file}: {}", said.err);
         assert!(said.err.len() < 20_000, "{file}: an error is not as long as its file");
     }
 }

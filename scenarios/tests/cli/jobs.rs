@@ -11,7 +11,7 @@ struct Grid(Json);
 
 impl Grid {
     fn of(desk: &Desk, words: &str) -> Self {
-        let line = format!("compare {words} --format json");
+        let line = format!("compare {words} --format json --no-fail");
         let said = desk.synod(&Vec::from_iter(line.split(' '))).exits(0);
         Self(serde_json::from_str::<Json>(&said.out).expect("JSON")["cells"].take())
     }
@@ -314,7 +314,7 @@ fn rules_weights_and_correlation_reach_the_designs_that_count() {
         return;
     }
 
-    desk.says(&format!("compare {team} weights=3,1,1"), 0, "It does not use your weights");
+    desk.says(&format!("compare {team} weights=3,1,1"), 20, "It does not use your weights");
 
     // Agents that make the same mistakes gain nothing from a vote.
     let grid = Grid::of(&desk, "decision agents=3 competence=70% correlation=100% seeds=50");

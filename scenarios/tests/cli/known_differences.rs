@@ -22,13 +22,13 @@ fn a_limit_that_the_real_system_missed_is_undecided() {
             ("kafka nodes=5 crash=[n0,n1] rto<55s", 20, "lacks connections to further brokers"),
             ("consul nodes=4 partition=[n0,n1] for=60s rate=10/s rto<90s", 20, "TCP's backoff"),
             (
-                "patroni disk-full=leader for=10m rate=1/s rto<60s",
+                "patroni disk-full=leader for=10m rate=1/s rto<90s",
                 20,
                 "lacks restarts on a full disk",
             ),
             ("sentinel acks=in-sync crash=leader rto<60s", 20, "a controller acts in place"),
             (
-                "cassandra driver=plain crash=n1 rate=20/s rto<60s",
+                "cassandra driver=plain consistency=quorum crash=n1 rate=20/s rto<60s",
                 20,
                 "lacks drivers and deadlines",
             ),
@@ -148,7 +148,7 @@ fn a_limit_that_real_clusters_met_is_met() {
                 "request timeout 10 s",
             ),
             ("cometbft nodes=4 clients=1 rate=0.3/s", 0, "Blocks came every 1.3"),
-            ("patroni kill=leader rto<40s", 0, "restarts PostgreSQL"),
+            ("patroni kill=leader voters=apart rto<40s rpo<1h", 0, "restarts PostgreSQL"),
         ],
     ));
 }
@@ -165,7 +165,7 @@ fn a_limit_beyond_every_difference_is_decided() {
             ),
             ("kafka crash=leader request.timeout.ms=30000 rto<35s", 0, "Limit met"),
             ("kafka crash=leader failover<15s", 0, "Limit met"),
-            ("kafka crash=n1 rto<15s", 0, "Limit met"),
+            ("kafka crash=n1 first_leader=n0 rto<15s", 0, "Limit met"),
             ("kafka kill=leader for=60s rto<15s", 0, "Limit met"),
             ("kafka wipe=all rpo=0", 12, "every copy of some data is lost"),
             (
@@ -190,7 +190,7 @@ fn a_warning_follows_from_what_happened() {
         (&*format!("{SENTINEL} nodes=5 quorum=2 crash=[n0,n1]"), &["stands for all"][..]),
         ("patroni kill=controller for=18s", &["restarts PostgreSQL", "with any primary"]),
     ] {
-        let said = desk.says(&format!("{words} seeds=2 -v"), 0, "preset compared with");
+        let said = desk.says(&format!("{words} seeds=2 -v --no-fail"), 0, "preset compared with");
         assert!(absent.iter().all(|part| !said.out.contains(part)), "{said:?}");
     }
 }
@@ -199,7 +199,7 @@ fn a_warning_follows_from_what_happened() {
 fn a_chart_of_a_fault_shows_what_its_title_says() {
     let desk = Desk::new("known-charts");
     desk.says(
-        "cassandra consistency=ONE,ALL nodes=3 crash=1 for=30s rate=20/s seeds=2 --chart a.svg",
+        "cassandra consistency=ONE,ALL nodes=3 crash=1 for=30s rate=20/s seeds=2 --chart a.svg --no-fail",
         0,
         "",
     );
@@ -211,7 +211,7 @@ fn a_chart_of_a_fault_shows_what_its_title_says() {
     }
 
     // The old primary still answers reads.
-    let cut = "patroni synchronous_mode=on regions=frankfurt,paris,london partition=frankfurt for=90s rate=5/s seeds=2";
+    let cut = "patroni client=polling synchronous_mode=on regions=frankfurt,paris,london partition=frankfurt for=90s rate=5/s seeds=2";
     desk.says(cut, 0, "clients in frankfurt got no write through");
 }
 

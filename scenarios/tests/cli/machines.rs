@@ -380,6 +380,43 @@ fn no_program_outlives_synod() {
 
 #[test]
 #[ignore = "long: needs Python"]
+fn what_synod_leaves_unfinished_is_undecided_and_not_the_fault_of_a_program() {
+    let desk = Desk::new("machines-unfinished");
+    desk.says("init", 0, "");
+    let sweep = "cluster.toml seeds=1 --no-figures";
+    let queued = desk.says(&format!("{sweep} latency=100ms crash=store for=1s"), 20, "verloaded");
+    assert!(!queued.out.contains("liveness violated"), "{queued:?}");
+    desk.says(&format!("{sweep} latency=100ms crash=store for=1s rate=2/s"), 0, "PASS");
+
+    let late = format!("{sweep} crash=all at=7s for=2s workload.until=8s");
+    desk.says(&late, 20, "the outage lasted until the run ended");
+}
+
+/// Its client keeps each key in a file, and one key cannot be reached for ten seconds.
+#[test]
+fn the_outage_is_that_of_the_worst_key() {
+    let text = r#"start_up = "10ms"
+[[machine]]
+name = "db"
+command = "/bin/sleep 999"
+[client]
+count = 1
+workload = "keys"
+keys = 3
+commands.write = ["/bin/sh", "key.sh", "{{key}}", "echo {{value}} >{{key}}"]
+commands.read = ["/bin/sh", "key.sh", "{{key}}", "cat {{key}} || :"]
+"#;
+    let desk = desk_with("machines-worst-key", text);
+    let away =
+        "read up _ </proc/uptime\ncase $1.$up in k0.1?.*) exit 1;; esac\neval \"$2\" 2>/dev/null\n";
+    desk.put("key.sh", away);
+    let line = "cluster.toml kill=db at=10s for=10s rate=10/s workload.until=25s seeds=1";
+    let said = desk.says(&format!("{line} rto<5s --no-figures --verify=0%"), 12, "max rto < 5 s");
+    assert!(said.out.contains("In all,"), "{said:?}");
+}
+
+#[test]
+#[ignore = "long: needs Python"]
 fn the_example_of_init_passes() {
     let desk = Desk::new("machines-init");
     desk.says("init", 0, "synod test cluster.toml");

@@ -43,7 +43,8 @@ fn limits_of_minutes_and_hours_are_missed_by_what_lasts_as_long_as_a_cut() {
 
 #[test]
 fn the_primary_is_tried_in_each_region() {
-    let words = "sentinel layouts=dc1:2,dc2:3 failures=region rto<60s seeds=1";
+    let words =
+        "sentinel layouts=dc1:2,dc2:3 failures=region split_vote=false rto<60s rpo<1h seeds=1";
     assert_eq!(cells(words, 12)["region"]["worst_case"], "dc2, leader n2");
     cells(&format!("{words} first_leader=n0"), 0);
 }
@@ -71,7 +72,7 @@ fn a_primary_on_the_smaller_side_loses_its_writes() {
 
 #[test]
 fn clients_that_are_misled_count_towards_rto() {
-    let words = "sentinel down-after-milliseconds=1000 regions=a,b,c round_trip=10ms partition=a for=30s reads=0% seeds=1";
+    let words = "sentinel down-after-milliseconds=1000 regions=a,b,c round_trip=10ms partition=a for=30s reads=0% split_vote=false rpo<1h seeds=1";
     sweep(&format!("{words} rto<20s"), 12, "had writes acknowledged and lost");
     sweep(
         &format!("{words} rto<20s min-replicas-to-write=1 min-replicas-max-lag=2"),
@@ -109,25 +110,87 @@ fn a_fault_of_a_sweep_outlasts_its_limit() {
 }
 
 #[test]
-fn a_sweep_names_what_it_did_not_try() {
-    let words = "etcd regions=a,b,c round_trip=10ms crash=b rto<5s seeds=1";
-    sweep(words, 0, "Not tried: a leader elsewhere (first_leader=0,1,2)");
-    let fixed = desk(words).says(&format!("{words} first_leader=n0 --no-figures"), 0, "Limit met");
-    assert!(!fixed.out.contains("Not tried"), "{fixed:?}");
+fn the_leader_may_be_in_the_region_that_fails() {
+    let words = "etcd regions=a,b,c round_trip=10ms crash=b rto<1s seeds=1";
+    sweep(words, 12, "with first_leader=1");
+    sweep(&format!("{words} first_leader=n0"), 0, "Limit met");
+
+    let words = "patroni zones=3 crash=b rpo=0 rto<5s seeds=1";
+    sweep(words, 12, "with first_leader=1");
+    let words = "kafka kafka.acks=1 layout=a:2,b:1 round_trip=20ms partition=b for=60s rpo=0";
+    sweep(&format!("{words} seeds=1"), 12, "with first_leader=2");
 }
 
 #[test]
 fn a_node_that_a_fault_names_may_be_the_leader() {
-    let words = "kafka replication.factor=3 min.insync.replicas=2 rto<22s seeds=1";
-    sweep(&format!("{words} crash=n2"), 0, "Not tried: a leader elsewhere (first_leader=0,2)");
-    sweep(&format!("{words} crash=n2 first_leader=0,2"), 12, "");
+    let words = "kafka replication.factor=3 min.insync.replicas=2 rto<22s seeds=1 crash=n2";
+    sweep(words, 12, "with first_leader=2");
+    sweep(&format!("{words} first_leader=0"), 0, "Limit met");
 }
 
 #[test]
 fn a_node_without_a_client_may_be_cut_off() {
-    let words = "etcd nodes=5 partition=n4 for=10s rate=20/s outage<5s seeds=1";
-    sweep(&format!("{words} clients=2"), 0, "a client beside each node");
+    let words = "etcd nodes=5 partition=n4 for=10s rate=20/s first_leader=n0 outage<5s seeds=1";
+    sweep(&format!("{words} clients=2"), 12, "client_placement=[n4,n0]");
     sweep(&format!("{words} clients=5"), 12, "");
+}
+
+#[test]
+fn a_primary_that_is_cut_off_may_have_clients() {
+    let words = "sentinel down-after-milliseconds=2000 partition=leader for=20s seeds=1";
+    sweep(&format!("{words} rpo<5s lag=1ms"), 12, "rpo");
+}
+
+#[test]
+fn voters_may_stand_on_the_nodes() {
+    let words = "patroni crash=[n0,n1] client=polling rto<60s rpo<1h seeds=1";
+    sweep(words, 11, "with voters=beside-nodes");
+    sweep(&format!("{words} voters=apart"), 0, "Limit met");
+}
+
+#[test]
+fn a_vote_of_sentinels_may_split() {
+    let words = "sentinel crash=leader rto<90s rpo<1h seeds=1";
+    sweep(words, 12, "with split_vote=true");
+    sweep(&format!("{words} failover-timeout=5000"), 0, "Limit met");
+}
+
+#[test]
+fn a_preset_has_the_usual_client_of_its_system() {
+    for (words, own) in [
+        ("etcd crash=leader rto<3s", "timeout=500ms"),
+        ("patroni crash=leader rto<40s rpo<1h", "timeout=2s"),
+    ] {
+        sweep(&format!("{words} seeds=1"), 12, "max rto");
+        sweep(&format!("{words} {own} seeds=1"), 0, "Limit met");
+    }
+}
+
+#[test]
+fn an_unknown_quantity_that_can_overturn_a_limit_leaves_it_undecided() {
+    sweep("patroni crash=leader rpo<5ms seeds=1", 20, "lag= gives yours");
+    sweep("patroni crash=leader rpo<5ms lag=1ms seeds=1", 0, "Limit met");
+
+    let vote = "voting agents=5 competence=80% right=mean>90% seeds=1000";
+    sweep(vote, 20, "correlation= gives yours");
+    sweep(&format!("{vote} correlation=0%"), 0, "Limit met");
+    sweep(&format!("{vote} correlation=30%"), 12, "FAIL");
+}
+
+#[test]
+fn a_saved_review_is_judged_like_the_review() {
+    let desk = Desk::new("open-saved");
+    let review = "review etcd timeout=500ms layouts=a:1,b:1,c:1 failures=region --no-figures";
+    desk.says(&format!("{review} rto<1m --save kept.toml"), 0, "meets");
+    let said = desk.says(&format!("{review} rto<1m --format json"), 0, "");
+    let grid: Json = serde_json::from_str(&said.out).unwrap();
+    let worst = grid["layouts"][0]["failures"]["region"]["rto_ms"].as_f64().unwrap();
+
+    for (limit, code) in [(worst - 1.0, 12), (worst + 200.0, 0)] {
+        for command in [review, "test kept.toml", "kept.toml --no-figures"] {
+            desk.says(&format!("{command} rto<{limit:.0}ms"), code, "");
+        }
+    }
 }
 
 #[test]
@@ -145,7 +208,7 @@ fn clients_that_are_cut_off_decide_only_a_limit_that_counts_them() {
     let words = "etcd nodes=5 partition=minority for=10s rate=20/s seeds=1";
     sweep(&format!("{words} outage<5s"), 12, "outage of any client");
     sweep(&format!("{words} outage<5s client_placement=larger-side"), 0, "Limit met");
-    sweep(&format!("{words} rto<5s"), 0, "Not tried: clients on the side that is cut off");
+    sweep(&format!("{words} rto<6s"), 0, "Limit met");
 
     let cut = cells(
         "etcd layouts=a:1,b:1,c:1 failures=cut for=10s rto<8s first_leader=n0 seeds=1",
@@ -168,19 +231,11 @@ fn a_limit_on_the_harmless_side_is_no_pass() {
     let words = "etcd nodes=3 crash=leader seeds=1";
     sweep(&format!("{words} availability<99.9%"), 2, "availability>99.9%");
     sweep(&format!("{words} rto>500ms"), 2, "rto<500ms");
-    sweep(&format!("{words} rto>500ms rto<5s"), 0, "Limit met");
+    sweep(&format!("{words} rto>500ms rto<6s"), 0, "Limit met");
     sweep(&format!("{words} rto=min>500ms"), 0, "on its harmless side");
 
     let compare = "compare etcd consul nodes=3 crash=leader rate=10/s seeds=8 --fail-on unavailable_ms:p50:-10%";
     sweep(compare, 20, "write +10% to limit a rise");
-}
-
-#[test]
-fn a_verdict_that_the_exit_code_ignores_says_so() {
-    let words = "compare etcd consul nodes=3 crash=leader rate=10/s rto<5s seeds=2";
-    sweep(words, 0, "The exit code ignores these verdicts; --fail-on status");
-    sweep(&format!("{words} --fail-on status"), 12, "FAIL: consul");
-    sweep("review etcd layouts=a:1 failures=node seeds=1", 0, "The exit code ignores");
 }
 
 #[test]
@@ -234,8 +289,46 @@ fn seeded() -> Config {
     }
 }
 
+/// A question, and the ways to write out what it leaves open.
+const QUESTIONS: [(&str, &[&str]); 4] = [
+    (
+        "etcd nodes=3 rate=10/s",
+        &["first_leader=n1", "first_leader=n2", "client_placement=beside-nodes"],
+    ),
+    (
+        "kafka request.timeout.ms=2000 rpo<1h",
+        &["first_leader=n1", "first_leader=n2", "voters=beside-nodes"],
+    ),
+    (
+        "sentinel down-after-milliseconds=2000 failover-timeout=4000 rpo<1h",
+        &["first_leader=n1", "split_vote=true", "split_vote=false"],
+    ),
+    (
+        "patroni synchronous_mode=on ttl=20 loop_wait=2 retry_timeout=3 timeout=2s",
+        &["first_leader=n2", "voters=beside-nodes", "voters=apart", "standbys=[n2]"],
+    ),
+];
+
+const FAULTS: [&str; 4] =
+    ["crash=leader", "crash=n1", "crash=[n1,n2] for=30s", "partition=n2 for=30s"];
+
 proptest! {
     #![proptest_config(seeded())]
+
+    #[test]
+    fn a_limit_that_is_met_stays_met_when_a_choice_is_written_out(
+        (question, choices) in prop::sample::select(&QUESTIONS[..]),
+        fault in prop::sample::select(&FAULTS[..]),
+        seconds in prop::sample::select(&[1, 15, 70][..]),
+    ) {
+        let line = format!("{question} {fault} rto<{seconds}s seeds=2 --no-figures --no-extra-runs");
+        let code = |more: &str| desk(&line).synod(&Vec::from_iter(line.split(' ').chain(more.split_whitespace()))).code;
+        let open = code("");
+        prop_assert!([0, 10, 11, 12, 20].contains(&open), "{line}: {open}");
+        for choice in choices.iter().filter(|_| open == 0) {
+            prop_assert_eq!(code(choice), 0, "{} {}", &line, choice);
+        }
+    }
 
     #[test]
     #[ignore = "long: reviews of drawn layouts"]

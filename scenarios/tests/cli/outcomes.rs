@@ -34,9 +34,9 @@ fn only_a_stall_is_an_outage() {
         &[
             (lease, "A request took", "No answers"),
             (&format!("{lease} pause=leader for=100ms"), "No answers for", "No outage"),
-            ("etcd nodes=3 crash=n2 at=0s seeds=10", "No outage", "No answers"),
+            ("etcd timeout=500ms nodes=3 crash=n2 at=0s seeds=10", "No outage", "No answers"),
             ("raft nodes=3 crash=majority at=0s for=4s seeds=4", "No answers for 3.", "No outage"),
-            ("etcd nodes=3 crash=n0 at=0s seeds=10", "No outage", "No answers"),
+            ("etcd timeout=500ms nodes=3 crash=n0 at=0s seeds=10", "No outage", "No answers"),
             ("compare cassandra riak crash=n1 for=4s seeds=6", "Outage: none", "better"),
             ("pbft nodes=4 crash=n0 at=0s seeds=4", "No answers for", "No outage"),
             ("raft nodes=3 loss=25% seeds=4", "No answers for", "No outage"),

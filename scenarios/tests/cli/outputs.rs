@@ -142,10 +142,10 @@ fn outage_is_one_number_under_one_label() {
 #[test]
 fn liveness_checked_in_few_runs_is_undecided() {
     let desk = Desk::new("undecided_liveness").verbatim();
-    let (manifest, screen, tested) = everywhere(&desk, &["raft", "duration=2s", "--quick"], 0);
+    let (manifest, screen, tested) = everywhere(&desk, &["raft", "duration=2s", "--quick"], 20);
     assert_eq!(manifest["conclusion"]["kind"], "undecided");
-    assert!(screen.contains("liveness undecided (termination was checked in 3 of 10"), "{screen}");
-    assert!(tested.contains("? UNDECIDED: safety held"), "{tested}");
+    assert!(screen.contains("UNDECIDED: termination was checked in 3 of 10"), "{screen}");
+    assert!(tested.contains("UNDECIDED: termination was checked"), "{tested}");
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn known_failure_is_named_everywhere() {
 #[test]
 fn few_runs_have_a_median_and_caveats_everywhere() {
     let desk = Desk::new("few_everywhere").verbatim();
-    let (manifest, ..) = everywhere(&desk, &["raft", "duration=2s", "seeds=0..3"], 0);
+    let (manifest, ..) = everywhere(&desk, &["raft", "crash=leader", "sync=0ms", "seeds=0..3"], 0);
     assert!(text(&manifest["answer"]).contains("median"));
     assert!(!caveats(&manifest).is_empty());
 }

@@ -64,14 +64,12 @@ fn waiting_for_a_rate_limit_is_no_stall_but_an_endless_outage_is() {
 fn a_job_aborts_at_a_limit_unless_it_waits_as_told() {
     let desk = Desk::new("pipeline-tokens");
     let line = "pipeline agents=4 thinking=5s tokens=9000 token_limit=10000/min seeds=3";
-    assert_eq!(means(&desk, line, ["stage_2_failed_ratio", "tokens_count"]), [1.0, 9_000.0]);
+    let deaf = format!("{line} obeys_retry_after=false");
+    assert_eq!(means(&desk, &deaf, ["stage_2_failed_ratio", "tokens_count"]), [1.0, 9_000.0]);
 
     // The last call is admitted when the bucket has gained 26,000 tokens.
-    let [failed, time, pauses] = means(
-        &desk,
-        &format!("{line} obeys_retry_after=true"),
-        ["jobs_failed_ratio", "job_ms", "stage_3_pauses_ms"],
-    );
+    let [failed, time, pauses] =
+        means(&desk, line, ["jobs_failed_ratio", "job_ms", "stage_3_pauses_ms"]);
     assert_eq!(failed, 0.0);
     within(time, 156_000.0 + 5_000.0, 1_100.0);
     within(pauses, 49_000.0, 1_100.0);

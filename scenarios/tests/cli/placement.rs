@@ -169,17 +169,17 @@ fn every_partition_says_where_the_clients_are() {
 #[test]
 fn compared_sides_have_their_clients_in_the_same_places() {
     let desk = Desk::new("placement-compared");
-    let line = "compare cassandra etcd nodes=3 partition=n0 for=10s";
+    let line = "compare cassandra raft-kv nodes=3 partition=n0 for=10s";
     let quick = size("seeds=0..1", QUICK);
     desk.says(&format!("{line} {quick}"), 0, "clients beside the nodes");
     if !is_whole_range() {
         return;
     }
 
-    // Only etcd needs a majority, so only its client beside n0 waits for the end of the partition.
+    // Only Raft needs a majority, so only its client beside n0 waits for the end of the partition.
     let said = desk.says(&format!("{line} {QUICK}"), 0, "Outage of any client: none");
-    let (_, of_etcd) = said.out.split_once("with cassandra, ").expect("the answer");
-    let seconds: f64 = of_etcd.split(" s ").next().and_then(|it| it.parse().ok()).expect("seconds");
+    let (_, of_raft) = said.out.split_once("with cassandra, ").expect("the answer");
+    let seconds: f64 = of_raft.split(" s ").next().and_then(|it| it.parse().ok()).expect("seconds");
     assert!((9.5..11.0).contains(&seconds), "{}", said.out);
 }
 

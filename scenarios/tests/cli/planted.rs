@@ -27,7 +27,8 @@ fn each_written_scenario_fails_with_its_bug_and_passes_without() {
 
         let line = format!("mutant = \"{bug}\"\n");
         assert!(scenario.contains(&line), "{bug}");
-        desk.put("fixed.toml", scenario.replace(&line, ""));
+        // Without the bug, a fault may find no message to lose.
+        desk.put("fixed.toml", scenario.replace(&line, "") + "[expect]\npromises = \"kept\"\n");
         desk.says("sweep fixed.toml", 0, "PASS");
         count += 1;
     }

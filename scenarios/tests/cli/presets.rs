@@ -151,7 +151,7 @@ fn the_screen_names_a_difference_only_under_its_fault() {
     ];
     let seeds = sampling::size("0..1", "0..2");
     for (system, fault, words) in sampling::sample(2, cases) {
-        desk.says(&format!("{system} {fault} --seeds {seeds} --no-figures"), 0, words);
+        desk.says(&format!("{system} {fault} --seeds {seeds} --no-figures --no-fail"), 0, words);
         let calm = desk.says(&format!("{system} --seeds {seeds} --no-figures"), 0, "PASS");
         assert!(!calm.out.contains(words), "{system}");
     }

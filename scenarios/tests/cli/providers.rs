@@ -13,7 +13,7 @@ fn mean(desk: &Desk, line: &str, metric: &str) -> f64 {
 #[test]
 fn agents_without_jitter_retry_together() {
     let desk = Desk::new("providers-jitter");
-    let vote = "consensus-voting thinking=10s tokens=1 rate_limit=2/s call_retries=10 seeds=5";
+    let vote = "consensus-voting thinking=10s tokens=1 rate_limit=2/s call_retries=10 obeys_retry_after=false seeds=5";
 
     // Two calls get through after 0, 1, 3, 7, 15 and 31 s, and a majority must wait for its last one.
     for (agents, seconds) in sample(2, [(3, 10.0), (7, 11.0), (11, 13.0), (23, 41.0)]) {

@@ -12,15 +12,16 @@ fn says(words: &str, code: i32, part: &str) {
 fn patroni_promotes_no_replica_that_is_too_far_behind() {
     let review = "review patroni layouts=east:3 failures=node rto<60s seeds=1";
     says(&format!("{review} lag=784MB"), 12, "see maximum_lag_on_failover");
-    says("patroni crash=leader rto<60s seeds=1 lag=2s", 20, "lag_bytes=");
-    says("patroni crash=leader rto<60s seeds=1 lag=2s lag_bytes=200kB", 0, "Limit met");
+    says("patroni crash=leader rto<90s rpo<1h seeds=1 lag=2s", 20, "lag_bytes=");
+    says("patroni crash=leader rto<90s rpo<1h seeds=1 lag=2s lag_bytes=200kB", 0, "Limit met");
     says("patroni crash=leader rpo<1s seeds=1 lag=200kB", 20, "the age of the lag");
 }
 
 /// patroni#1720 and #2340.
 #[test]
 fn patroni_keeps_its_lock_while_postgresql_recovers() {
-    let words = "patroni kill=leader for=1s start_up=70s rate=1/s rto<60s seeds=1";
+    let words =
+        "patroni kill=leader for=1s start_up=70s rate=1/s voters=apart rto<60s rpo<1h seeds=1";
     says(words, 12, "replays its log for 69.1 s");
     says(&format!("{words} primary_start_timeout=20"), 0, "Limit met");
     says(&words.replace("for=1s", "for=40s"), 0, "Limit met");

@@ -117,7 +117,7 @@ fn a_comparison_names_the_better_side_and_draws_a_figure() {
     }
 
     let slow =
-        ask(&desk, "compare raft pbft rate=10/s,300/s message_cost=5ms --seeds 0..8").exits(0);
+        ask(&desk, "compare raft pbft rate=10/s,300/s message_cost=5ms --seeds 0..8").exits(11);
     has(&slow.out, &["significantly better than pbft", "overloaded"]);
 }
 

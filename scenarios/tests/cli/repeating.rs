@@ -88,17 +88,21 @@ fn a_saved_comparison_of_coordinators_follows_its_team_and_has_its_table() {
     desk.put("team.toml", team(3));
     std::fs::create_dir(desk.path("kept")).unwrap();
     let first = desk
-        .says("compare decision team=team.toml seeds=2 --no-figures --save kept/q.toml", 0, "saved")
+        .says(
+            "compare decision team=team.toml seeds=2 --no-figures --save kept/q.toml",
+            20,
+            "saved",
+        )
         .out;
 
     let text = desk.text("kept/q.toml");
     assert!(text.len() < 200 && text.contains("\"team=../team.toml\""), "{text}");
     for line in ["compare kept/q.toml --no-figures", "kept/q.toml --no-figures"] {
-        assert_eq!(desk.says(line, 0, "").out.replace("kept/../", ""), first);
+        assert_eq!(desk.says(line, 20, "").out.replace("kept/../", ""), first);
     }
 
     desk.put("team.toml", team(4));
-    desk.says("kept/q.toml --no-figures", 0, "4 agents");
+    desk.says("kept/q.toml --no-figures", 20, "4 agents");
     desk.says("fmt kept/q.toml", 0, "");
     assert_eq!(desk.text("kept/q.toml"), text);
 }

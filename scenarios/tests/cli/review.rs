@@ -20,7 +20,7 @@ type Answer = ([f64; 2], &'static str);
 
 /// `answers` are for a node or a zone, and then for a region and a cut, of two regions without and with a witness.
 fn check(words: &str, answers: [Answer; 5], writes: [[f64; 2]; 2]) -> Json {
-    let layouts = review(&format!("{words} seeds={}", size("0..1", "0..3")), 0);
+    let layouts = review(&format!("{words} seeds={} --no-fail", size("0..1", "0..3")), 0);
     let mut cells = vec![(0, "region", (NEVER, "all"))];
     cells.extend(
         (0..3).flat_map(|layout| [(layout, "node", answers[0]), (layout, "zone", answers[0])]),
@@ -56,7 +56,7 @@ fn check(words: &str, answers: [Answer; 5], writes: [[f64; 2]; 2]) -> Json {
 fn etcd_needs_a_third_site() {
     let election = ([1.0, 4.5], "none");
     check(
-        "etcd",
+        "etcd timeout=500ms",
         [election, (NEVER, "none"), ([60.0, 63.0], "none"), election, election],
         [[6.0; 2], [64.0; 2]],
     );
@@ -87,10 +87,10 @@ fn synchronous_patroni_needs_its_standby_elsewhere() {
     if is_whole_range() {
         let cut = ([60.0, 72.0], "none");
         let answers = [([34.0, 44.0], "none"), (NEVER, "lag"), cut, (NEVER, "lag"), cut];
-        check("patroni synchronous_mode=on", answers, [[8.0; 2], [8.0, 66.0]]);
+        check("patroni synchronous_mode=on client=polling", answers, [[8.0; 2], [8.0, 66.0]]);
     }
 
-    let words = "patroni synchronous_mode=on layouts=east:2,west:2,third:witness failures=region rto<45s rpo=0";
+    let words = "patroni synchronous_mode=on client=polling layouts=east:2,west:2,third:witness failures=region rto<45s rpo=0";
     let seeds = size(1, 2);
     for (tags, code) in sample(
         2,
@@ -131,8 +131,10 @@ fn a_write_that_one_site_acknowledges_never_meets_rpo_0() {
         return;
     }
 
-    let each =
-        review("cassandra consistency=each_quorum layouts=a:3,b:3 failures=node,region seeds=1", 0);
+    let each = review(
+        "cassandra consistency=each_quorum layouts=a:3,b:3 failures=node,region seeds=1",
+        11,
+    );
     assert_eq!(
         ["node", "region"].map(|it| each[0]["failures"][it]["recovers"].as_bool()),
         [Some(true), Some(false)]
@@ -182,7 +184,7 @@ fn a_later_review_leaves_the_files_of_earlier_ones() {
 fn the_saved_layout_is_a_test_that_can_fail() {
     let desk = Desk::new("review-saved");
     let line = "review kafka rto<75s rpo=0 write<70ms failures=region seeds=1 --save ci.toml --chart grid.svg";
-    desk.says(line, 12, "Only 2 regions + witness meets RTO < 75 s, RPO 0 and write < 70 ms");
+    desk.says(line, 0, "Only 2 regions + witness meets RTO < 75 s, RPO 0 and write < 70 ms");
     assert!(desk.text("grid.svg").contains("all data lost"));
     let page = desk.text("results/review/report.html");
     assert!(
@@ -261,7 +263,7 @@ fn a_limit_below_the_makers_estimate_is_undecided() {
 #[test]
 fn missing_copies_are_not_called_voters() {
     let words = "kafka min.insync.replicas=2 layouts=a:2,b:1,c:witness voters=a:1,b,c failures=region seeds=1";
-    let reason = review(words, 0)[0]["failures"]["region"]["reason"].to_string();
+    let reason = review(words, 11)[0]["failures"]["region"]["reason"].to_string();
     assert!(reason.contains("1 of 3 copies remain"), "{reason}");
 }
 
@@ -275,7 +277,7 @@ fn named_zones_belong_to_their_region() {
     }
 
     let three =
-        review("consul layouts=us-east-1a:2,us-east-1b:2,us-east-1c:1 rto<60s rpo=0 seeds=1", 12);
+        review("consul layouts=us-east-1a:2,us-east-1b:2,us-east-1c:1 rto<60s rpo=0 seeds=1", 0);
     let cells = &three[0]["failures"];
     assert!(
         cells["region"]["loss"] == "all"
@@ -287,7 +289,7 @@ fn named_zones_belong_to_their_region() {
     // The round trip between regions is not that between their zones.
     let near = review(
         "etcd first_leader=n0 layouts=a/1:1,a/2:1,b:1 round_trip=80ms failures=region seeds=1",
-        0,
+        11,
     );
     assert!(near[0]["write_ms"][1].as_f64().unwrap() < 10.0, "{near}");
     Desk::new("review-region").says(
@@ -349,7 +351,7 @@ fn layouts_places_and_agents_take_the_same_names() {
         let layouts = format!("layouts={name}={name}:2,b:1");
         let said = desk
             .synod(&["review", "raft", &layouts, "failures=region", "seeds=1", "--no-figures"])
-            .exits(0);
+            .exits(11);
         assert!(said.out.contains(&format!("{name}, region lost")), "{said:?}");
         desk.synod(&["voting", &format!("agents={name},b,c"), "seeds=1"]).exits(0);
     }

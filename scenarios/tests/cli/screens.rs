@@ -298,9 +298,9 @@ fn harm_comes_first_and_never_beside_a_check_mark() {
         2,
         [
             ("raft crash=leader", 0, "✓ No acknowledged write was lost. No answers for 5"),
-            ("raft wipe=n4", 10, "  No acknowledged write was lost."),
+            ("raft wipe=n4", 10, "✗ FAIL: safety violated"),
             ("raft crash=3", 11, "✗ The service never recovers: 2 of 5 voters remain"),
-            ("server rate=2000/s", 0, "○ Overloaded at 2000/s"),
+            ("server rate=2000/s", 20, "? UNDECIDED: overloaded at 2000/s"),
             ("server rate=10/s requests=50 crash=n0", 0, "○ "),
             ("voting crash=3 at=0s", 0, "○ The agents ended without a decision in all 3 runs."),
             (
@@ -356,7 +356,7 @@ fn the_outcome_names_what_a_reader_would_miss() {
             ),
             ("abd write_back=true,false", "linearizability is not guaranteed (write_back=false)"),
             ("raft nodes=7 crash=3 at=2s duration=6s", "try a longer duration"),
-            ("compare abd raft-kv crash=leader rate=20/s", "ms) with raft-kv. ? abd: UNDECIDED"),
+            ("compare abd raft-kv crash=leader rate=20/s", "? abd: UNDECIDED"),
             (
                 "secure-messaging attack=tampering byzantine=1 defences=none",
                 "of the attacks succeeded",
@@ -369,17 +369,17 @@ fn the_outcome_names_what_a_reader_would_miss() {
             ("voting loss=40%", "Some agents ended without the decision"),
         ],
     ) {
-        desk.says(&format!("{line} seeds=0..10 {flags}"), 0, part);
+        desk.says(&format!("{line} seeds=0..10 {flags} --no-fail"), 0, part);
     }
     if !is_whole_range() {
         return;
     }
 
     let untested = "compare approximate-agreement delphi lie=n1 nodes=7 seeds=0..10 --no-figures";
-    assert!(!desk.says(untested, 0, "delphi: UNDECIDED").out.contains("beats"));
+    assert!(!desk.says(untested, 20, "delphi: UNDECIDED").out.contains("beats"));
     let own = desk.says("degroot nodes=3 values=[1,2,9] seeds=0..2 --no-figures", 0, "0 apart");
     assert!(!own.out.contains("truth"), "{}", own.out);
-    desk.says("trace lease lock=true pause=leader for=6s --seed 0", 0, "○ PASS");
+    desk.says("trace lease lock=true pause=leader for=6s --seed 0", 0, "one_holder is violated");
 }
 
 #[test]

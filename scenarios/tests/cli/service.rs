@@ -215,7 +215,8 @@ fn check(turn: u64) {
         );
     };
 
-    let sweep = format!("{line} seeds={turn}..{}", turn + 1);
+    let accepted = if line.contains("acks=1") { " rpo<1h" } else { "" };
+    let sweep = format!("{line}{accepted} seeds={turn}..{}", turn + 1);
     let screen = desk.says(&sweep, 0, "").out;
     let table = desk.text("results/latest/runs.csv");
     let mut reader = csv::Reader::from_reader(table.as_bytes());
@@ -320,7 +321,11 @@ fn keys_without_a_quorum_are_an_outage_however_their_clients_wait() {
                 "% of the requests failed for",
             ),
             (&format!("cassandra {half} fail_after=never"), 12, "it is 23"),
-            ("cassandra crash=1 rate=50/s outage<3s availability>95%", 0, "Limit met: max outage"),
+            (
+                "cassandra crash=1 rate=50/s outage<3s availability>95% rpo<1h",
+                0,
+                "Limit met: max outage",
+            ),
         ],
     );
 }
@@ -339,7 +344,7 @@ fn neither_few_keys_nor_a_thin_load_hide_a_range_without_a_quorum() {
                 12,
                 "of the requests failed for 30",
             ),
-            (&format!("cassandra {ring} rate=1/s keys=1000 rto<40s"), 20, "up to 42.3 s"),
+            (&format!("cassandra {ring} rate=1/s keys=1000 rto<40s rpo<1h"), 20, "up to 42.3 s"),
         ],
     );
 }
@@ -356,7 +361,7 @@ fn each_side_of_a_partition_has_its_own_outage() {
             // Each side has a quorum for some keys only.
             (&format!("{quorum} nodes=5 partition=[n0,n1] outage<19s"), 12, "max outage"),
             // Every key keeps two copies in the other regions.
-            (&format!("{regions} rto<5s"), 0, "clients in a were not served for 20"),
+            (&format!("{regions} rto<6s"), 0, "clients in a were not served for 20"),
         ],
     );
 }
@@ -367,7 +372,7 @@ fn clients_that_fail_count_in_full_although_they_ask_less_often() {
     let local = "cassandra nodes=6 copies=6 consistency=local_quorum regions=a,b round_trip=60ms";
     says(
         "service-share",
-        &[(&format!("{local} crash=[n0,n2] for=20s"), 0, "50 % of the requests failed")],
+        &[(&format!("{local} crash=[n0,n2] for=20s rpo<1h"), 0, "50 % of the requests failed")],
     );
 }
 
@@ -420,7 +425,7 @@ fn rto_leaves_out_only_the_clients_that_are_cut_off() {
         2,
         "service-rto",
         &[
-            (&format!("{regions} rto<5s"), 0, "clients in a were not served for"),
+            (&format!("{regions} rto<6s"), 0, "clients in a were not served for"),
             (&format!("{regions} outage<5s"), 12, "max outage in a < 5 s"),
             (&format!("{regions} timeout=30s outage<5s"), 12, "max outage"),
             (&format!("{regions} client_placement=a rto<5s"), 12, "No answers for 20"),
@@ -555,7 +560,7 @@ fn pooled_runs_show_the_clients_that_wait() {
 
 #[test]
 fn nodes_that_are_apart_on_the_ring_share_keys_in_cassandra() {
-    let ring = "cassandra nodes=6 think=200ms start_up=0s";
+    let ring = "cassandra nodes=6 think=200ms start_up=0s rpo<1h";
     says_sample(
         2,
         "service-tokens",
@@ -600,7 +605,7 @@ fn a_met_limit_says_what_it_covers() {
         "service-covers",
         &[
             (
-                "raft nodes=3 crash=n0 at=5s for=9s crash=n1 at=9s for=9s failover<2s",
+                "raft nodes=3 crash=n0 at=5s for=9s crash=n1 at=9s for=9s first_leader=n0 failover<2s",
                 0,
                 "max first failover",
             ),

@@ -20,7 +20,6 @@ const fn failure(status: &'static str, code: i32) -> Expected {
 }
 
 const PASS: Expected = Expected { status: "pass", code: 0, mark: '✓' };
-const OVERLOADED: Expected = Expected { status: "permitted", code: 0, mark: '○' };
 const UNDECIDED: Expected = Expected { status: "undecided", code: 20, mark: '?' };
 
 const SWEEP: &str = "sweep it.toml nodes=3 seeds=2";
@@ -58,8 +57,7 @@ fn check(desk: &Desk, line: &str, expected: Expected) {
 
     let junit = if command == "test" { " --junit junit.xml" } else { "" };
     let said = run(desk, &format!("{line}{junit}")).exits(expected.code);
-    // A review that passes points to its layouts with an arrow.
-    let mark = if command == "review" && expected.mark == '✓' { '→' } else { expected.mark };
+    let mark = expected.mark;
     assert!(said.out.lines().any(|it| it.starts_with(mark)), "{line}:\n{}", said.out);
     let shows_pass = said.out.lines().any(|it| it.starts_with('✓'));
     assert!(expected.mark == '✓' || !shows_pass, "{line}:\n{}", said.out);
@@ -114,9 +112,8 @@ fn runs_that_were_cut_short_decide_nothing_anywhere() {
     if !is_whole_range() {
         return;
     }
-    // Without `--fail-on`, a comparison only reports.
     let line = "compare decision agents=5 competence=80% limits.events=30 seeds=20";
-    check(&desk, line, Expected { code: 0, ..UNDECIDED });
+    check(&desk, line, UNDECIDED);
     assert!(!run(&desk, line).out.contains("Best"));
 }
 
@@ -125,7 +122,7 @@ fn an_overload_is_no_clean_pass_anywhere() {
     let scenario = "protocol = \"raft\"\nrate = \"100/s\"\nuplink = \"1Mbit\"\npayload = \"1kB\"\n";
     let desk = desk("status-overloaded", scenario);
     for line in sample(2, [TEST, SWEEP, REVIEW, FRONTIER]) {
-        check(&desk, line, OVERLOADED);
+        check(&desk, line, UNDECIDED);
     }
 
     // Its latency only measures the length of the run, and so meets no limit.

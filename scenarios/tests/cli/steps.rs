@@ -101,7 +101,7 @@ fn compare_and_set_starves_slow_agents() {
     }
     let said = desk.says(
         &format!("compare shared-state {team} seeds=1"),
-        0,
+        20,
         "2 of 3 agents get no update",
     );
     assert!(said.out.contains("Too few runs to rank"), "{said:?}");

@@ -214,7 +214,7 @@ fn an_empty_chart_is_left_out_and_the_answer_printed() {
 fn a_comparison_writes_a_page_or_says_why_not() {
     let desk = Desk::new("compare-page").verbatim();
     let line = &format!("compare raft pbft lie=leader seeds=0..{}", size(2, 4));
-    let html = desk.text(named(&desk.says(line, 0, "Not ranked").out, "report"));
+    let html = desk.text(named(&desk.says(line, 10, "Not ranked").out, "report"));
     for part in [
         "How do raft and pbft compare under Byzantine faults?",
         "How did it fail?",
@@ -230,7 +230,7 @@ fn a_comparison_writes_a_page_or_says_why_not() {
     }
     fs::remove_dir_all(desk.path("results")).expect("a folder");
     desk.put("results", "a file");
-    assert!(!desk.says(line, 0, "no report was written").out.contains("report.html"));
+    assert!(!desk.says(line, 10, "no report was written").out.contains("report.html"));
 }
 
 #[test]

@@ -57,7 +57,7 @@ fn an_error_names_the_line_of_the_file() {
     }
 }
 
-const REVIEW: &str = "review FILE rto<60s rpo=0 layouts=east:3 failures=node";
+const REVIEW: &str = "review FILE rto<90s rpo=0 layouts=east:3 failures=node";
 const BROKER: &str = "node.id=1\nlog.dirs=/data\n";
 const MEMBER: &str = "scope: orders\nbootstrap:\n  dcs:\n    ttl: 30\n";
 
@@ -120,21 +120,21 @@ fn the_cluster_is_that_of_the_file() {
             (
                 "a.conf",
                 &format!("{sentinels}sentinel known-sentinel m c 26379 02"),
-                "FILE crash=leader rto<60s",
+                "FILE crash=leader split_vote=false rto<60s rpo<1h",
                 0,
                 "Limit met",
             ),
             (
                 "a.yml",
                 &pods,
-                "review FILE layouts=east:2 failures=node,cut rto<35s",
+                "review FILE layouts=east:2 failures=node,cut client=polling rto<35s rpo<1h",
                 0,
                 "the lock is kept elsewhere",
             ),
             (
                 "a.yml",
                 &pods,
-                "review FILE layouts=a:1,b:1 failures=region rto<60s",
+                "review FILE layouts=a:1,b:1 failures=region rto<90s rpo<1h",
                 20,
                 "the sites of the lock",
             ),
@@ -202,7 +202,7 @@ fn a_key_counts_only_where_its_server_reads_it() {
             (
                 "a.conf",
                 "sentinel monitor m a 1 2\ninclude b.conf",
-                "FILE crash=leader rto<60s",
+                "FILE crash=leader split_vote=false rto<60s rpo<1h",
                 20,
                 "lacks the settings that the file inserts",
             ),
@@ -315,7 +315,7 @@ fn settings_are_found_within_other_files() {
             (
                 "a.yaml",
                 "kind: RedisFailover\nspec: {redis: {replicas: 2}}",
-                "review FILE layouts=a:2 failures=zone rto<20s",
+                "review FILE layouts=a:2 failures=zone split_vote=false rto<20s rpo<1h",
                 0,
                 "meets",
             ),
@@ -406,10 +406,10 @@ fn a_resaved_file_has_the_same_settings() {
         ],
     ) {
         let marked = format!("\u{feff}{text}");
-        let mut variants = vec![
-            marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
-            [b"# \xe9\n", text.as_bytes()].concat(),
-        ];
+        std::fs::write(desk.path(name), [b"# \xe9\n", text.as_bytes()].concat()).unwrap();
+        desk.says(&format!("{name} seeds=1 rate=1/s"), 3, "is not UTF-8");
+
+        let mut variants = vec![marked.encode_utf16().flat_map(u16::to_le_bytes).collect()];
         variants.extend(
             [marked, text.replace('\n', " \r\n"), text.replace('\n', "\r"), text.trim().to_owned()]
                 .map(String::into_bytes),

@@ -82,7 +82,7 @@ fn a_slow_and_a_stalled_disk_agree_under_each_preset() {
     for (words, is_deposed) in sample(1, [("like=etcd", true), ("consul.raft_multiplier=1", false)])
     {
         for fault in ["disk-slow=leader factor=1000 for=4s", "disk-stall=leader for=4s"] {
-            let line = format!("raft {words} nodes=3 sync=4ms rate=20/s {fault}");
+            let line = format!("raft {words} timeout=500ms nodes=3 sync=4ms rate=20/s {fault}");
             assert!(
                 values(&desk, &line, "leaders_count").iter().all(|it| (*it > 1.0) == is_deposed),
                 "{line}"

@@ -550,7 +550,7 @@ fn the_example_does_not_judge_another_case() {
                 0,
                 "done after 181 s",
             ),
-            ("lease takes=30s lease=60s agents=2 rate=0.1/s", 0, "Overloaded at 0.1/s"),
+            ("lease takes=30s lease=60s agents=2 rate=0.1/s", 20, "Overloaded at 0.1/s"),
             ("code-review competence=95% right<10%", 12, "FAIL"),
         ],
     ) {

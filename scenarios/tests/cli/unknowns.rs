@@ -22,7 +22,7 @@ fn a_key_counts_only_in_the_file_of_the_role_that_reads_it() {
     desk.says(
         &format!("broker.properties+controller.properties {LOSS}"),
         12,
-        "has no effect on a broker",
+        "Brokers and controllers disagree on min.insync.replicas",
     );
     desk.says(&format!("broker.properties+both.properties {LOSS}"), 0, "Limit met");
 }
@@ -44,7 +44,7 @@ fn without_the_file_of_a_role_its_keys_are_unknown() {
 fn a_count_that_no_file_has_is_unknown() {
     let desk = Desk::new("unknown-count");
     desk.put("patroni.yml", "scope: a\nbootstrap:\n  dcs:\n    ttl: 30\n");
-    let line = "patroni.yml crash=leader rto<60s seeds=1 --no-figures";
+    let line = "patroni.yml crash=leader rto<90s rpo<1h seeds=1 --no-figures";
     desk.says(line, 20, "no file establishes nodes=");
     desk.says(&format!("{line} nodes=3"), 0, "Limit met");
 
@@ -57,7 +57,7 @@ fn a_count_that_no_file_has_is_unknown() {
 fn the_file_of_a_server_shows_no_sentinel() {
     let desk = Desk::new("unknown-sentinel");
     desk.put("redis.conf", "appendonly yes\n");
-    let line = "review redis.conf layouts=a:3 failures=node rto<60s seeds=1 --no-figures";
+    let line = "review redis.conf layouts=a:3 failures=node failover-timeout=3000 rto<60s rpo<1h seeds=1 --no-figures";
     desk.says(line, 20, "down-after-milliseconds=");
     desk.says(&format!("{line} down-after-milliseconds=2000"), 0, "meets RTO");
 
@@ -87,7 +87,8 @@ fn containers_are_read_from_their_variables() {
 
     let member = |name: &str| format!("  {name}:\n    environment:\n      PATRONI_NAME: {name}\n");
     desk.put("patroni.yml", format!("services:\n{}{}", member("one"), member("two")));
-    let line = "patroni.yml crash=leader rto<60s seeds=1 --no-figures";
+    let line = "patroni.yml crash=leader rto<90s rpo<1h seeds=1 --no-figures";
+    let line = &format!("{line} voters=apart");
     assert!(desk.says(line, 20, "no file establishes ttl=").err.contains("copies=2"));
     desk.says(&format!("{line} ttl=30"), 0, "Limit met");
 }
@@ -143,7 +144,7 @@ fn each_preset_names_its_versions() {
     let desk = Desk::new("unknown-versions");
     desk.says("explain sentinel", 0, "Holds for: Redis 7 and Valkey 9 with redis-py 8.2");
     desk.says(
-        "sentinel pause=leader for=40s rate=2/s seeds=1 --no-figures -v",
+        "sentinel pause=leader for=40s rate=2/s seeds=1 --no-figures -v --no-fail",
         0,
         "before redis-py 8.2",
     );

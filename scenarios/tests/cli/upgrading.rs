@@ -29,6 +29,7 @@ const WITHOUT_WAY_BACK: &[&str] = &[
 /// Whether a column is one of those that the page lists as corrected under all rules.
 fn is_corrected(column: &str) -> bool {
     column.starts_with("unavailable_")
+        || ["decide_mean_ms", "decide_p50_ms", "decide_p99_ms"].contains(&column)
         || column.starts_with("outage_") && !["outage_ms", "outage_censored"].contains(&column)
 }
 

@@ -101,7 +101,7 @@ fn what_of_a_profile_strikes_nothing_is_said_once_where_the_profile_is_written()
     let desk = Desk::new("idle_profile").verbatim();
     with(&desk, "[[fault]]\nat = \"1ms\"\nkind = \"heal\"\n\n[[fault]]\nprofile = \"chaos\"");
     let out = desk.verbose(&["sweep", "vote.toml", "--seeds", "0..3", "--no-figures"]).out;
-    let details = out.lines().skip_while(|line| !line.contains("all runs pass"));
+    let details = out.lines().skip_while(|line| !line.contains("Checked:"));
     let said: Vec<_> = details.filter(|line| line.contains("no effect in any")).collect();
     assert_eq!(said.len(), 2, "{out}");
     assert!(said[0].contains("Fault 1 (heal) had no effect"), "{out}");

@@ -316,7 +316,7 @@ fn stored_rows_keep_their_defaults_and_figures() {
     desk.says("merge part-0 part-1 -o merged --no-figures", 0, "rate=100/s (today none)");
     let stored = column(&desk, "merged/latest", "trace_hash");
     desk.says("replay merged/latest --run 0", 0, "identical");
-    assert!(!desk.says("trace merged/latest --run 1", 0, "").err.contains("differs"));
+    assert!(!desk.says("trace merged/latest --run 1", 0, "").err.contains("trace_hash"));
 
     // Today's defaults make another experiment of the same file.
     desk.says("sweep think.toml --shard 1/2 -o new-1", 0, "");

@@ -195,7 +195,7 @@ fn a_system_runs_the_preset_of_its_failover_manager() {
     let desk = Desk::new("managed-systems");
     let said = desk.says(
         "review redis layouts=east:3 failures=node seeds=1",
-        0,
+        12,
         "`redis` stands for the preset `sentinel`",
     );
     assert!(said.out.contains("sentinel"), "{}", said.out);

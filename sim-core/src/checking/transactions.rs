@@ -26,6 +26,8 @@ use super::linearizability::{CallOutcome, Operation};
 )]
 #[serde(rename_all = "kebab-case")]
 pub enum Isolation {
+    /// Any written value may be read, but transactions overwrite each other in one order.
+    ReadUncommitted,
     /// Only the final writes of committed transactions are read.
     ReadCommitted,
     /// Each transaction reads one snapshot, and concurrent ones write different keys.
@@ -40,6 +42,7 @@ impl Isolation {
     /// Returns its name as a property.
     pub const fn property(self) -> &'static str {
         match self {
+            Self::ReadUncommitted => "read_uncommitted",
             Self::ReadCommitted => "read_committed",
             Self::SnapshotIsolation => "snapshot_isolation",
             Self::Serializable => "serializability",
@@ -103,13 +106,13 @@ impl Anomaly {
 /// # Errors
 /// An anomaly that the level forbids.
 pub fn check(history: &[Transaction], level: Isolation, budget: usize) -> Result<bool, Anomaly> {
-    let mut versions = Versions::of(history)?;
+    let mut versions = Versions::of(history, level)?;
     if let Some(cycle) = Graph::of(history, &versions, level).cycle() {
         return Err(cycle);
     }
     // Here any order that keeps the dependencies gives all answers.
     let are_lists = versions.keys.values().all(|key| !key.is_register);
-    if level == Isolation::ReadCommitted || are_lists && level >= Isolation::Serializable {
+    if level <= Isolation::ReadCommitted || are_lists && level >= Isolation::Serializable {
         return Ok(true);
     }
     versions.order_by(|place| match history[place].outcome {

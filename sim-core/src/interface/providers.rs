@@ -46,7 +46,7 @@ pub struct Providers {
     #[schemars(extend("x-drawn" = false))]
     pub token_limits: BTreeMap<String, RateLimit>,
     /// Whether an agent that a limit refuses waits for as long as the header `Retry-After` says, and does not back off;
-    /// default: false. The header has the whole seconds until the limit admits that call.
+    /// default: true. Like the SDKs, it ignores a wait of more than 60 s. The header has the whole seconds until the limit admits that call.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "rate_limit or rate_limits or token_limit or token_limits"))]
     pub obeys_retry_after: Option<bool>,

@@ -18,7 +18,7 @@ use crate::kernel::clients::Measured;
 use crate::results::outcome::{Bucket, Measure, Metrics};
 use crate::results::progress::Backlog;
 use crate::values::corrections::Correction;
-use crate::values::id::{NodeId, NodeSet};
+use crate::values::id::{ClientId, NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
 
 use self::agreement::Agreement;
@@ -119,7 +119,8 @@ impl Ledger {
     }
 
     /// The time until the first answer or the first fault is start-up, and no outage.
-    pub(crate) const fn begin_start_up(&mut self) {
+    pub(crate) fn begin_start_up(&mut self) {
+        self.operations.has_answer = Some(Vec::new());
         self.operations.start_up_ends = None;
         self.is_starting = true;
     }
@@ -182,8 +183,11 @@ impl Ledger {
     }
 
     /// An operation that was meant to start at `started` is settled, with this answer.
-    pub(crate) fn settled(&mut self, now: Time, started: Time, answer: Fate) {
+    pub(crate) fn settled(&mut self, now: Time, (client, started): (ClientId, Time), answer: Fate) {
         self.operations.settled(now, started, answer != Fate::Failed);
+        if answer != Fate::Failed {
+            self.operations.note_client(now, (client.0 as usize, started));
+        }
         if answer == Fate::Answered {
             self.leadership.served(now);
         }

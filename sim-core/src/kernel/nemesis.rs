@@ -460,6 +460,10 @@ impl<'a> Nemesis<'a> {
         if ahead.is_empty() && matches!(shape, Shape::ConstrainedElection | Shape::Chained) {
             ahead.extend(view.leader);
         }
+        // A leader at the centre would keep its quorum.
+        if ahead.is_empty() && shape == Shape::Star {
+            ahead.extend(places.iter().copied().find(|node| Some(*node) != view.leader));
+        }
         for (place, node) in ahead.into_iter().enumerate() {
             if let Some(at) = places.iter().position(|other| *other == node) {
                 places.swap(place, at);
@@ -527,7 +531,8 @@ mod tests {
             assert!(places.iter().all(|place| others.contains(place)), "{shape:?}: {places:?}");
             assert!(others.iter().all(|place| places.contains(place)), "{shape:?}: {places:?}");
         }
-        for shape in [Shape::Bridge, Shape::Ring, Shape::Star] {
+        assert!(!places(Shape::Star, None).contains(&Some(0)));
+        for shape in [Shape::Bridge, Shape::Ring] {
             let places = places(shape, None);
             assert!((0..5).all(|place| places.contains(&Some(place))), "{shape:?}: {places:?}");
         }

@@ -12,7 +12,7 @@ use sim_core::settings::ConfigError;
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Turns {
     /// Number of views in a row with one leader, which loses the rest of them at a timeout; default: the fewest with which
-    /// all compared protocols stay live.
+    /// the protocol stays live.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1), extend("x-drawn" = false))]
     leader_views: Option<u32>,

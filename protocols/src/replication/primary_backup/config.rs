@@ -178,6 +178,11 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "managed_by=monitors"))]
     pub failover_timeout: Option<Duration>,
+    /// Whether the first election among the monitors has no winner, since each votes for itself. Default: timing decides,
+    /// and a limit on the longest outage is also tried with `true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "managed_by=monitors"))]
+    pub split_vote: Option<bool>,
     /// How a client finds the primary. Default: by polling.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -241,6 +246,7 @@ impl Default for Config {
             failsafe: false,
             full_copy_delay: None,
             failover_timeout: None,
+            split_vote: None,
             client: None,
             request_timeout: None,
             connect_timeout: None,

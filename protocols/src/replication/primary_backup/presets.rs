@@ -40,7 +40,7 @@ retransmit = "100ms""#,
         name: "patroni",
         source: "Patroni 4, docs/dynamic_configuration.rst; a primary demotes itself after loop_wait + 7/6 retry_timeout \
                  (three hosts of etcd), and drops a silent standby after PostgreSQL's wal_sender_timeout; the promotion \
-                 is from the logs of an idle PostgreSQL 15, whose start-up was measured",
+                 is from the logs of an idle PostgreSQL 15, whose start-up was measured; libpq with a list of hosts",
         settings: r#"acks = 1
 min_in_sync = 1
 max_lag = "60s"
@@ -60,6 +60,7 @@ flush = "before-ack"
 on_restart = "resume"
 transfer = true
 read_from = "primary"
+client = "scanning"
 lookup = "never"
 retransmit = "100ms""#,
     },

@@ -139,6 +139,7 @@ pub(super) fn compare(
     }
     let results = Vec::from_iter(studies.iter().map(|(study, runs)| study.judge(runs)));
     let grid = Grid::new((&lineup, frontier.as_ref()), &coordinators, &cases, &results);
+    let status = advice::status(&grid);
 
     let command = format!(
         "{} {}",
@@ -160,7 +161,8 @@ pub(super) fn compare(
             "engine": ENGINE,
             "job": args.sides[0],
             "answer": sentences.join(" "),
-            "status": grid.status().word(),
+            "status": status.word(),
+            "exit_code": terminal.exit_code(status.code()),
             "cells": grid.json(),
             "frontier": frontier::json(&grid),
             "page": page,
@@ -168,8 +170,7 @@ pub(super) fn compare(
     } else {
         page.iter().try_for_each(|page| terminal.wrote("report", page))?;
     }
-    // Like any comparison without `--fail-on`, it only reports.
-    Ok(0)
+    Ok(status.code())
 }
 
 /// A group for each coordinator under each condition, with a scenario for each of its cases.

@@ -29,7 +29,7 @@ use crate::load::grid::{PROTOCOL_AXES, SIDES, TOLERATES};
 use crate::load::identity::{identity, is_called};
 use crate::load::point::{Point, argument, plain, text};
 use crate::load::question::{Asked, expected, usual};
-use crate::load::scenario::{self, Scenario, selection};
+use crate::load::scenario::{Scenario, selection};
 use crate::runs::plan::Plan;
 use crate::runs::plan::{point_of_id, setting_of_column};
 use crate::runs::plan_file::PlanFile;
@@ -225,12 +225,6 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Sides, 
         let edits = planned.iter_mut().map(|(.., edits)| edits).collect();
         scenarios = curve::of_sides(scenarios, edits, &seeds_of, args, terminal)?;
     }
-    scenario::share_timing(&mut scenarios, |place, scenario, timing| {
-        let mut laid = planned[place].2.clone();
-        laid.set.push(timing);
-        scenario::reopen(&[scenario.recorded()], &laid, Terminal::colours_errors())
-            .map(|(mut read, _)| read.remove(0))
-    })?;
     let edits = planned.iter().map(|(.., edits)| edits.clone()).collect();
     for (scenario, (place, label, _)) in scenarios.into_iter().zip(planned) {
         let seeds = seeds_of(&scenario);

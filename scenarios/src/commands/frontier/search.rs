@@ -278,5 +278,7 @@ fn load(args: &FrontierArgs, laid: &Edits, settings: &[Edit]) -> Result<Scenario
     edits.set.extend(SETTINGS.map(Edit::from).into_iter().chain(settings.iter().cloned()));
     let mut scenario = open_one(&args.scenario.scenario, &edits, false)?;
     scenario.points.truncate(1);
+    // A frontier is about guarantees alone.
+    scenario.points[0].derived.owed = crate::load::owed::Owed::default();
     Ok(Scenario { expectations: expect::sound(&[], 1), known: None, ..scenario })
 }

@@ -124,25 +124,21 @@ pub(super) fn notes(scenario: &Scenario, report: &Report, command: &str) -> Vec<
         notes.push(format!("{} was not run: {reason}.", file.display()));
     }
 
-    // Drawn faults would miss most limits, and drawn runs are no sample of the scenario.
-    let mut limits = Vec::new();
+    // Drawn runs are no sample of the scenario.
     let mut statistics = Vec::new();
     for expectation in &scenario.expectations {
-        match expectation.claim {
-            Claim::Metric { .. } => limits.push(expectation.to_string()),
+        if matches!(
+            expectation.claim,
             Claim::Bites { .. }
-            | Claim::Reaches { .. }
-            | Claim::Verdict { share: Share::Between(Some(_), _), .. } => {
-                statistics.push(expectation.to_string());
-            }
-            _ => {}
+                | Claim::Reaches { .. }
+                | Claim::Verdict { share: Share::Between(Some(_), _), .. }
+        ) {
+            statistics.push(expectation.to_string());
         }
     }
-    for (what, ignored) in [("Limits", limits), ("Shares of runs", statistics)] {
-        if !ignored.is_empty() {
-            let ignored = clipped(&clean(&ignored.join("; ")), 200);
-            notes.push(format!("{what} are not searched; `test` checks them: {ignored}."));
-        }
+    if !statistics.is_empty() {
+        let ignored = clipped(&clean(&statistics.join("; ")), 200);
+        notes.push(format!("Shares of runs are not searched; `test` checks them: {ignored}."));
     }
 
     if report.tally.has_cut_scenario() && report.finding.is_none() {
@@ -198,10 +194,10 @@ pub(super) fn of(report: &Report, notes: &[String]) -> Screen {
         screen.say(mark, &text);
     }
     if report.finding.is_none() && report.difference.is_none() {
-        add_coverage(report, &mut screen);
         for gap in report.gaps.iter().filter(|_| !report.is_interrupted) {
             screen.say("?", &format!("UNDECIDED: {gap}."));
         }
+        add_coverage(report, &mut screen);
     }
 
     for note in notes {

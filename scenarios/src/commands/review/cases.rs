@@ -6,14 +6,11 @@ use sim_core::time::{Duration, DurationRange};
 
 use super::request::{Failure, Level, Request};
 use crate::base::key::{self, Key};
-use crate::load::open::{Open, Roles, Shard, joined};
+use crate::load::open::{NO_FAILURE, Open, Roles, Shard, joined};
 use crate::load::placement::PLACEMENT;
 use crate::load::point::Point;
 use crate::load::written::Written;
 use crate::systems::deployment::{Deployment, Machine, Region, nodes};
-
-/// The label of the cases without a fault.
-pub(super) const NO_FAILURE: &str = "none";
 
 /// What stands in a label before the time of its fault.
 const AT: &str = ", at ";
@@ -29,6 +26,8 @@ pub(super) struct Case {
     pub(super) hit: Vec<NodeId>,
     /// The node that leads when they are.
     pub(super) leader: NodeId,
+    /// False for a failure that leaves no machine, unless the user has named it. No layout could pass it.
+    pub(super) counts: bool,
     settings: Json,
 }
 
@@ -80,7 +79,8 @@ fn without_failure(open: &Open<'_>, written: &Written) -> Vec<Case> {
             }
             _ => ("clients as placed".to_owned(), json!({})),
         };
-        let case = Case { failures: Vec::new(), label, hit: Vec::new(), leader, settings };
+        let case =
+            Case { failures: Vec::new(), label, hit: Vec::new(), leader, counts: true, settings };
         cases.push(case.with(&roles));
     }
     cases
@@ -94,7 +94,8 @@ pub(super) fn of(
     shard: Option<&Shard>,
 ) -> Vec<Case> {
     let is_leader_fixed = written.has(key::FIRST_LEADER.path);
-    let open = Open { point: healthy, is_leader_fixed, shard };
+    let open =
+        Open { point: healthy, is_leader_fixed, shard, limits_outage: request.rto.is_some() };
 
     let mut all = without_failure(&open, written);
     for case in targets(request, healthy, written) {
@@ -211,10 +212,15 @@ fn targets(request: &Request, healthy: &Point, written: &Written) -> Vec<Case> {
                 Some(same) => same.failures.push(failure),
                 None => {
                     let failures = vec![failure];
-                    all.push(Case { failures, label, hit, leader: NodeId(0), settings });
+                    let counts = request.names_failures || hit.len() < deployment.size() as usize;
+                    all.push(Case { failures, label, hit, leader: NodeId(0), counts, settings });
                 }
             }
         }
+    }
+    // A single machine would pass without any failure.
+    if all.iter().all(|case| !case.counts) {
+        all.iter_mut().for_each(|case| case.counts = true);
     }
     all
 }

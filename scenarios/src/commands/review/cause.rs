@@ -99,7 +99,7 @@ fn of_outage(cell: &Cell<'_>, group: &GroupResult<'_>) -> Option<Cause> {
         _ if cell.waits_for_heal => 0.9 * longest,
         _ => return None,
     };
-    if cell.is_overloaded || cell.status > Status::Stalled {
+    if cell.is_overloaded || cell.status > Status::Stalled && !cell.owes_writes {
         return None;
     }
 

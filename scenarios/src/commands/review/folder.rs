@@ -28,7 +28,7 @@ impl ReviewFolder {
     /// The name is a digest of the question and its answer, so only a repeated review finds its folder there.
     pub(super) fn of(grid: &Grid<'_>, out: &Path) -> Self {
         let question = (results::id(grid.plan), grid.plan.seeds.to_string(), &grid.request.command);
-        let answer = screen::json(grid)["layouts"].to_string();
+        let answer = screen::layouts(grid).to_string();
         let id = format!("{:08x}", Digest::of(&(question, answer)) >> 32);
 
         let parent = out.join(REVIEWS);

@@ -9,6 +9,7 @@ use super::request::{Failure, Request};
 use super::system::Design;
 use crate::base::key;
 use crate::base::status::Status;
+use crate::findings::evaluate::Debt;
 pub(super) use crate::findings::loss::Loss;
 use crate::findings::loss::{FAILOVER, LOST_SPAN, LOST_WRITES};
 use crate::findings::outage::LostQuorum;
@@ -58,6 +59,10 @@ pub(super) struct Cell<'a> {
     pub(super) outage: Outage,
     pub(super) loss: Loss,
     pub(super) status: Status,
+    /// Whether it has a say in the verdict of its layout.
+    pub(super) counts: bool,
+    /// Whether it loses writes, and no limit accepts that.
+    pub(super) owes_writes: bool,
     pub(super) is_overloaded: bool,
     /// Whether the service returned only because the cut ended.
     pub(super) waits_for_heal: bool,
@@ -198,6 +203,11 @@ impl<'a> Cell<'a> {
             outage,
             loss,
             status: worst.status,
+            counts: group.points.iter().any(|result| case_of(result).counts),
+            owes_writes: group
+                .points
+                .iter()
+                .any(|it| matches!(it.debt, Some(Debt::Property | Debt::Durability))),
             is_overloaded: group.points.iter().any(PointResult::is_overloaded),
             case,
             result: longest,
@@ -222,7 +232,7 @@ impl<'a> Cell<'a> {
     }
 
     pub(super) fn loses_too_much(&self) -> bool {
-        self.misses(1, self.loss.millis())
+        self.owes_writes || self.misses(1, self.loss.millis())
     }
 
     pub(super) fn misleads_too_long(&self) -> bool {
@@ -233,10 +243,10 @@ impl<'a> Cell<'a> {
         self.status >= Status::Missed && self.limits[limit].is_some_and(|most| millis > most)
     }
 
-    /// The status that it shows. A layout that never recovers is no choice, although without a limit it is an answer.
+    /// The status that it shows.
     pub(super) fn shown(&self) -> Status {
-        if matches!(self.outage, Outage::Never(_)) {
-            self.status.max(Status::Missed)
+        if !self.counts {
+            Status::Permitted
         } else if self.waits_for_heal || self.loss != Loss::None {
             self.status.max(Status::Permitted)
         } else {
@@ -258,9 +268,10 @@ fn write_latency(healthy: &GroupResult<'_>) -> Result<[f64; 2], &'static str> {
 }
 
 impl Row<'_> {
-    /// The worst that any of its cells shows.
+    /// The worst that any of its cells shows, among those that count.
     pub(super) fn shown(&self) -> Status {
-        Status::of_all(self.cells.iter().flatten().map(Cell::shown).chain([self.healthy.status()]))
+        let cells = self.cells.iter().flatten().filter(|cell| cell.counts);
+        Status::of_all(cells.map(Cell::shown).chain([self.healthy.status()]))
     }
 
     pub(super) fn is_overloaded(&self) -> bool {
@@ -295,6 +306,10 @@ impl<'a> Grid<'a> {
         Self { request, plan, runs, results: &results.groups, rows }
     }
 
+    pub(super) fn cells(&self) -> impl Iterator<Item = &Cell<'a>> {
+        self.rows.iter().flat_map(|row| row.cells.iter().flatten())
+    }
+
     /// The smallest layout that passes. One that is overloaded is chosen only if all are.
     pub(super) fn chosen(&self) -> Option<&'a Design> {
         let passing = self.rows.iter().filter(|row| row.shown().passes());
@@ -303,9 +318,17 @@ impl<'a> Grid<'a> {
             .map(|row| row.design)
     }
 
+    /// The worst status among the runs that show a defect of the system, and not a limit of its layout.
+    pub(super) fn defect(&self) -> Option<Status> {
+        let results = self.results.iter().flat_map(|group| &group.points);
+        results.filter(|result| result.is_defective()).map(|result| result.status).max()
+    }
+
+    /// Each layout that the user has named must pass. Of those that Synod has chosen, one is enough.
     pub(super) fn status(&self) -> Status {
-        let of_cells = self.rows.iter().flat_map(|row| row.cells.iter().flatten());
-        let healthy = self.rows.iter().map(|row| row.healthy.status());
-        Status::of_all(of_cells.map(|cell| cell.status).chain(healthy))
+        let statuses = self.rows.iter().map(Row::shown);
+        let of_layouts =
+            if self.request.layouts.is_some() { statuses.max() } else { statuses.min() };
+        Status::of_all(of_layouts.into_iter().chain(self.defect()))
     }
 }

@@ -1,10 +1,15 @@
 //! A layout under review, as in `plan B=east:2,west:2,third:witness`.
 
+use sim_core::setup::region_of;
+
 use crate::base::names;
-use crate::systems::deployment::{Deployment, MOST_IN_REVIEW};
+use crate::systems::deployment::{Deployment, MOST_IN_REVIEW, is_name_of_zone};
 
 /// The names of the regions in the layouts that a review makes up.
 pub(super) const REGIONS: [&str; 6] = ["east", "west", "north", "south", "central", "overseas"];
+
+/// The region of zones whose names have none.
+const LOCAL: &str = "local";
 
 #[derive(Clone, Debug)]
 pub(super) struct Layout {
@@ -22,13 +27,21 @@ impl Layout {
         }
 
         let tidy = |part: &str| Vec::from_iter(part.split(':').map(str::trim)).join(":");
-        let parts = Vec::from_iter(text.split(',').map(tidy));
+        let typed = Vec::from_iter(text.split(',').map(tidy));
+        // As a region, `az1` would get three zones, which fail one by one.
+        let in_region = |part: &String| match part.rsplit_once(':') {
+            Some((site, _)) if region_of(site) == site && is_name_of_zone(site) => {
+                format!("{LOCAL}/{part}")
+            }
+            _ => part.clone(),
+        };
+        let parts = Vec::from_iter(typed.iter().map(in_region));
         if Deployment::of_layout(&parts, false)?.size() > MOST_IN_REVIEW {
             return Err(format!(
                 "a layout has at most {MOST_IN_REVIEW} nodes: count the copies of one shard"
             ));
         }
-        Ok(Self { name: name.map_or_else(|| parts.join(","), str::to_owned), parts })
+        Ok(Self { name: name.map_or_else(|| typed.join(","), str::to_owned), parts })
     }
 
     /// The word of a review that has only this layout.

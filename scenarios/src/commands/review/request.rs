@@ -103,6 +103,8 @@ pub(super) struct Request {
     pub(super) layouts: Option<Vec<Layout>>,
     pub(super) failures: Vec<Failure>,
     pub(super) names_failures: bool,
+    /// Whether only the cases that count are wanted.
+    pub(super) is_for_test: bool,
     /// How long a cut lasts.
     pub(super) cut: Duration,
     pub(super) names_cut: bool,
@@ -228,13 +230,13 @@ impl Request {
         [self.rto, self.rpo].map(|limit| Some(limit?.min(most)))
     }
 
-    /// The limits in words.
-    pub(super) fn limits(&self) -> Vec<String> {
+    /// The limits on the outage, the loss and the latency, in words.
+    pub(super) fn limits(&self) -> [Option<String>; 3] {
         let all = [("RTO", self.rto), ("RPO", self.rpo), ("write", self.write)];
         let words = |(name, limit): (&str, Option<f64>)| match limit? {
             0.0 => Some(format!("{name} 0")),
             _ => Some(format!("{name}{}", limits([None, limit], spoken))),
         };
-        all.into_iter().filter_map(words).collect()
+        all.map(words)
     }
 }

@@ -7,13 +7,11 @@ use super::request::{Failure, Level};
 use crate::base::key;
 use crate::base::numbers::{and, spoken};
 use crate::base::status::Status;
-use crate::findings::caveat::Caveat;
+use crate::base::terminal::Terminal;
 use crate::findings::evaluate::overturned;
-use crate::findings::loss::FAILOVER;
 use crate::findings::real_system::validations;
 use crate::load::identity::identity;
-use crate::load::open::costly_split;
-use crate::output::outcome::Mark;
+use crate::output::outcome::{self, Mark};
 use crate::output::screen::{Block, Screen};
 use crate::output::verdict::{exceeded, unseen_percent};
 use crate::runs::results::ENGINE;
@@ -45,13 +43,7 @@ pub(super) fn figures(cell: &Cell<'_>) -> [String; 2] {
         Outage::Unfinished(_) => "no end seen".to_owned(),
         Outage::Never(_) => "does not recover".to_owned(),
     };
-    let loss = match cell.loss {
-        Loss::None => "no loss".to_owned(),
-        Loss::Lag(_) => "last writes lost".to_owned(),
-        Loss::Span { millis, .. } => format!("last {} lost", spoken(millis)),
-        Loss::All => "all data lost".to_owned(),
-    };
-    [outage, loss]
+    [outage, outcome::loss(cell.loss)]
 }
 
 /// What the clients on the smaller side of its cut get.
@@ -80,7 +72,7 @@ pub(super) fn doubts(grid: &Grid<'_>) -> Vec<String> {
     }
     if all.is_empty() {
         // A reader takes the figures away even where no limit is near.
-        let cells = grid.rows.iter().flat_map(|row| row.cells.iter().flatten());
+        let cells = grid.cells();
         let longer = cells.filter_map(|cell| cell.longer_outage.as_ref());
         return Vec::from_iter(
             widest(longer).map(|doubt| format!("Where it recovers, {}.", overturned::words(doubt))),
@@ -127,6 +119,32 @@ pub(super) fn measured(grid: &Grid<'_>) -> &'static str {
     if grid.rows[0].design.has_reads { "latency" } else { "write" }
 }
 
+/// What a layout must do, as a verb and its object. If `none_passes`, a limit that every layout meets is left out.
+fn goal(grid: &Grid<'_>, none_passes: bool) -> (&'static str, String) {
+    let cells = || grid.cells().filter(|cell| cell.counts);
+    let is_missed = [
+        cells().any(|cell| cell.is_late() || cell.misleads_too_long()),
+        cells().any(Cell::loses_too_much),
+        grid.rows.iter().any(|row| row.healthy.status() == Status::Missed),
+    ];
+    let mut limits = grid.request.limits();
+    if none_passes && is_missed.contains(&true) {
+        for (limit, is_missed) in limits.iter_mut().zip(is_missed) {
+            limit.take_if(|_| !is_missed);
+        }
+    }
+
+    // Without a limit of its own, an outage must end, and no write may be lost.
+    let limits = Vec::from_iter(limits.into_iter().flatten());
+    let must_recover = grid.request.rto.is_none() && is_missed[0];
+    let lossless = if cells().any(|cell| cell.owes_writes) { " without losing writes" } else { "" };
+    match (&limits[..], must_recover) {
+        ([], _) => ("recover", format!("from each failure{lossless}")),
+        (_, true) => ("recover", format!("from each failure{lossless}, with {}", and(&limits))),
+        (_, false) => ("meet", and(&limits) + lossless),
+    }
+}
+
 /// Which layouts pass.
 pub(super) fn finding(grid: &Grid<'_>) -> String {
     let named = |is_wanted: &dyn Fn(&Row<'_>) -> bool| {
@@ -136,21 +154,16 @@ pub(super) fn finding(grid: &Grid<'_>) -> String {
     };
     let passing = named(&|row| row.shown().passes());
     let open = named(&|row| row.shown() == Status::Undecided);
-    let limits = grid.request.limits();
 
     // Runs that fail say more than any limit.
-    let failure = match grid.status() {
-        Status::Nondeterministic => "Runs are not repeatable. ",
-        Status::Panicked => "Runs panicked. ",
-        Status::Unsafe => "Safety is violated. ",
-        Status::Stalled => "Runs stalled although a quorum remained. ",
+    let failure = match grid.defect() {
+        Some(Status::Nondeterministic) => "Runs are not repeatable. ",
+        Some(Status::Panicked) => "Runs panicked. ",
+        Some(Status::Unsafe) => "Safety is violated. ",
+        Some(Status::Stalled) => "Runs stalled although a quorum remained. ",
         _ => "",
     };
-    let (verb, goal) = if limits.is_empty() {
-        ("recover", "from each failure".to_owned())
-    } else {
-        ("meet", and(&limits))
-    };
+    let (verb, goal) = goal(grid, passing.is_empty() && open.is_empty());
     let mut sentence = match (passing.len(), grid.rows.len()) {
         (0, _) if !open.is_empty() => format!("No layout is known to {verb} {goal}"),
         (0, 1) => format!("The layout does not {verb} {goal}"),
@@ -160,6 +173,13 @@ pub(super) fn finding(grid: &Grid<'_>) -> String {
         (1, _) => format!("Only {} {verb}s {goal}", passing[0]),
         _ => format!("Only {} {verb} {goal}", and(&passing)),
     };
+    let has_one_region = |row: &Row<'_>| row.cells.iter().flatten().any(|cell| !cell.counts);
+    let exposed = named(&|row| row.shown().passes() && has_one_region(row));
+    if !exposed.is_empty() {
+        let whose =
+            if grid.rows.len() > 1 { format!(" of {}", and(&exposed)) } else { String::new() };
+        sentence += &format!(", apart from the loss of all machines{whose}");
+    }
     if !open.is_empty() {
         sentence += &format!("; undecided: {}", and(&open));
     }
@@ -220,7 +240,7 @@ fn remarks(grid: &Grid<'_>) -> Vec<Remark> {
     let mut all: Vec<Remark> = Vec::new();
     for row in &grid.rows {
         for (cell, failure) in row.cells.iter().zip(&grid.request.failures) {
-            let Some(cell) = cell else { continue };
+            let Some(cell) = cell.as_ref().filter(|cell| cell.counts) else { continue };
             let is_bad = !cell.shown().passes();
             let mut texts = Vec::from_iter(
                 cell.causes.iter().map(|it| (it.sentence(), is_bad.then(|| it.case.clone()))),
@@ -228,7 +248,7 @@ fn remarks(grid: &Grid<'_>) -> Vec<Remark> {
             // The first sentence names an overload.
             let is_told = cell.shown() == Status::Permitted && row.is_overloaded()
                 || cell.doubt.is_some()
-                || cell.shortfall.is_some() && cell.shown() == Status::Missed;
+                || cell.shortfall.is_some() && !cell.result.is_defective();
             texts.extend(cell.reason.clone().filter(|_| !is_told).map(|reason| (reason, None)));
             if texts.is_empty() && cell.shown() == Status::Permitted {
                 texts.extend(cell.harm.as_deref().map(|harm| (uncapitalised(harm), None)));
@@ -266,7 +286,7 @@ fn named(places: &[[String; 2]]) -> String {
 
 /// The reasons and the counts that the cells have no room for.
 fn notes(grid: &Grid<'_>) -> Vec<String> {
-    let mut notes = doubts(grid);
+    let (mut notes, cells) = (doubts(grid), || grid.cells());
     for row in &grid.rows {
         let is_told = |status: Status| status == Status::Permitted && row.is_overloaded();
         let healthy =
@@ -287,24 +307,25 @@ fn notes(grid: &Grid<'_>) -> Vec<String> {
             meaning_of_cut(grid).map_or(clients.to_owned(), |cut| format!("{cut} {clients}")),
         );
     }
+    if cells().any(|cell| cell.owes_writes) {
+        notes.push(
+            "A lost write fails a layout, unless a limit such as 'rpo<5m' accepts it.".to_owned(),
+        );
+    }
+    if cells().any(|cell| !cell.counts) {
+        notes
+            .push("A failure that leaves no machine counts only if failures= names it.".to_owned());
+    }
     notes.extend(bound(grid));
-    notes.extend(unseen_split(grid).map(|caveat| caveat.to_string()));
     notes
-}
-
-/// That a cell with a failover meets its limit only as long as no vote splits.
-pub(super) fn unseen_split(grid: &Grid<'_>) -> Option<Caveat> {
-    let cells = grid.rows.iter().flat_map(|row| row.cells.iter().flatten());
-    let mut met = cells.filter(|cell| cell.shown().passes() && cell.result.hits(FAILOVER) > 0);
-    let cost = met.find_map(|cell| costly_split(cell.result.point, cell.limits[0]?))?;
-    Some(Caveat::UnseenSplit { millis: cost as u64 })
 }
 
 /// How often the limits that are met may still be exceeded.
 fn bound(grid: &Grid<'_>) -> Option<String> {
     grid.request.rto.or(grid.request.rpo)?;
-    let cells = grid.rows.iter().flat_map(|row| row.cells.iter().flatten());
-    let fewest = cells.filter(|cell| cell.shown().passes()).map(|cell| cell.trials).min()?;
+    let cells = grid.cells();
+    let fewest =
+        cells.filter(|cell| cell.counts && cell.status.passes()).map(|cell| cell.trials).min()?;
     if fewest < 2 {
         return Some(exceeded(fewest, ""));
     }
@@ -355,14 +376,7 @@ fn table(grid: &Grid<'_>, layouts: &[Row<'_>]) -> Vec<Vec<String>> {
 pub(super) fn of(grid: &Grid<'_>) -> Screen {
     let mut screen = Screen::default();
     screen.add(Block::Setup(setup(grid)));
-    let (status, is_overloaded) = (grid.status(), grid.rows.iter().any(Row::is_overloaded));
-    let is_judged =
-        !grid.request.limits().is_empty() || status > Status::Permitted || is_overloaded;
-    screen.say(if is_judged { mark(status) } else { "→" }, &format!("{}.", finding(grid)));
-
-    if status.passes() && grid.rows.iter().any(|row| !row.shown().passes()) {
-        screen.say(" ", "The exit code ignores a layout that does not recover; a limit such as 'rto<5m' makes it count.");
-    }
+    screen.say(mark(grid.status()), &format!("{}.", finding(grid)));
 
     // The cells of more layouts would not fit side by side.
     for layouts in grid.rows.chunks(3) {
@@ -378,7 +392,8 @@ pub(super) fn of(grid: &Grid<'_>) -> Screen {
     screen
 }
 
-pub(super) fn json(grid: &Grid<'_>) -> Json {
+/// The layouts with their cells.
+pub(super) fn layouts(grid: &Grid<'_>) -> Json {
     let mut layouts = Vec::new();
     for row in &grid.rows {
         let mut failures = json!({});
@@ -396,8 +411,9 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
                 Loss::All => ("all", None),
             };
             failures[failure.word()] = json!({
-                "passes": cell.shown().passes(),
-                "status": cell.shown().word(),
+                "passes": cell.status.passes(),
+                "status": cell.status.max(cell.shown()).word(),
+                "counts": cell.counts,
                 "recovers": recovers,
                 "rto_ms": rto,
                 "waits_for_heal": cell.waits_for_heal,
@@ -430,13 +446,17 @@ pub(super) fn json(grid: &Grid<'_>) -> Json {
             "failures": failures,
         }));
     }
+    layouts.into()
+}
+
+pub(super) fn json(grid: &Grid<'_>, terminal: &Terminal) -> Json {
     json!({
         "schema": "synod.review/1",
         "engine": ENGINE,
         "answer": finding(grid),
         "status": grid.status().word(),
-        "exit_code": grid.status().code(),
-        "layouts": layouts,
+        "exit_code": terminal.exit_code(grid.status().code()),
+        "layouts": layouts(grid),
         "limits_exceeded": bound(grid),
         "validation": validations(&grid.plan.points).first(),
         "assumed": assumed(grid),

@@ -58,6 +58,9 @@ fn lines(cell: &Cell<'_>, measured: &str) -> [String; 2] {
     let cut_off = screen::cut_off(cell).map(|words| format!("cut-off clients {words}"));
     let cause = cell.causes.first();
 
+    if !cell.counts {
+        return [format!("{outage}, {loss}"), "no machine is left · not counted".to_owned()];
+    }
     if cell.shown().passes() {
         let latency = screen::latency_after(cell).map(|time| format!(", then {measured} {time}"));
         let mut rest = vec![loss + &latency.unwrap_or_default()];
@@ -88,7 +91,6 @@ pub(super) fn chart(grid: &Grid<'_>, rows: &[Row<'_>]) -> Summary {
     if !grid.request.failures.contains(&Failure::Lost(Level::Region)) {
         notes.push("The loss of a region was not tried.".to_owned());
     }
-    notes.extend(screen::unseen_split(grid).map(|caveat| caveat.to_string()));
     notes.extend(screen::meaning_of_cut(grid));
     let moves =
         |row: &Row<'_>| row.design.cases.iter().any(|it| it.leader != row.design.cases[0].leader);

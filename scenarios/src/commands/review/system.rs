@@ -5,7 +5,7 @@ use sim_core::id::NodeId;
 use sim_core::settings::Origin;
 
 use super::ReviewArgs;
-use super::cases::{self, Case, NO_FAILURE};
+use super::cases::{self, Case};
 use super::layout::{Layout, REGIONS};
 use super::request::{EXAMPLE, Request, phrase};
 use crate::base::edit::{Edit, Edits};
@@ -14,7 +14,7 @@ use crate::base::key;
 use crate::base::terminal::Terminal;
 use crate::commands::{honoured, open_one};
 use crate::load::defaults::schemas;
-use crate::load::open::{Shard, outlasting};
+use crate::load::open::{NO_FAILURE, Shard, outlasting};
 use crate::load::point::{self, Point};
 use crate::load::regions::LAYOUT;
 use crate::load::scenario::{self, Scenario};
@@ -334,6 +334,7 @@ impl<'a> System<'a> {
             return Err(Error::usage(message, "choose other failures=, or leave that layout out"));
         }
         design.cases = cases::of(request, point, &self.written, design.shard.as_ref());
+        design.cases.retain(|case| case.counts || !request.is_for_test);
         design.edits.add(key::POINT.path, &design.cases.iter().map(Case::point).collect());
 
         let expected = expectations(request, &design.cases);
@@ -388,7 +389,6 @@ impl<'a> System<'a> {
         let default = CommandDefault::new;
         let mut defaults =
             vec![
-                default(key::SEEDS.path, json!("0..10"), ""),
                 default(key::LATENCY.path, json!("1ms"), "round trips of 2 ms within a region"),
                 default(key::SYNC.path, json!("2ms"), "fsync 2 ms"),
                 default(key::CLIENTS.path, json!(with_clients.len()), "one client a region"),
@@ -400,7 +400,7 @@ impl<'a> System<'a> {
         let are_known = layout.regions.iter().all(|it| places::find(&it.name).is_some());
         if layout.regions.len() > 1 && !are_known {
             defaults
-                .insert(2, default(key::ROUND_TRIP.path, json!("60ms"), "60 ms between regions"));
+                .insert(1, default(key::ROUND_TRIP.path, json!("60ms"), "60 ms between regions"));
         }
         if self.alone.entry.problem != "log" {
             defaults

@@ -31,7 +31,7 @@ pub(super) fn write(
     }
 
     let mut run = TracedRun::of(point, *seed)?;
-    run.outcome = judged(run.outcome, &expected_at(&scenario.expectations, *place));
+    run.outcome = judged(run.outcome, &expected_at(&scenario.expectations, *place, point));
     let (explained, outcome) = (run.excerpt(point)?, &run.outcome);
     let unmet = unmet_limits((scenario, *place), point, outcome);
     let text = text_of(scenario, point, *seed)?;

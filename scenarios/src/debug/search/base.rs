@@ -153,7 +153,7 @@ impl<'a> Base<'a> {
         // Partitions are drawn, so the clients stand where they would if the scenario had one.
         if point.derived.provenance == Provenance::Fresh
             && written.at(PLACEMENT).is_none()
-            && let Some((rule, _)) = placement::default(&written, point.entry, &[])
+            && let Some((rule, _)) = placement::default(&written, point.entry)
         {
             set(&mut document, PLACEMENT, json!(rule));
         }

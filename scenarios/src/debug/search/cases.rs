@@ -62,7 +62,7 @@ impl<'a> Swarm<'a> {
         let mut bases = Vec::new();
         for (place, point) in scenario.points.iter().enumerate() {
             // Its neighbours can stand for a point's guarantees, but not for what is expected beyond them.
-            let expected = expected_at(&scenario.expectations, place);
+            let expected = expected_at(&scenario.expectations, place, point);
             if place % step == 0 || expected.iter().any(|property| !guarantees(point, property)) {
                 bases.push(Base::new(point, expected));
             }

@@ -271,7 +271,7 @@ impl Search<'_> {
     /// The properties that the scenario expects of a point beyond its guarantees.
     fn unguaranteed_at(&self, place: usize) -> Vec<String> {
         let current = self.request.scenario;
-        let mut expected = expected_at(&current.expectations, place);
+        let mut expected = expected_at(&current.expectations, place, &current.points[place]);
         expected.retain(|property| !guarantees(&current.points[place], property));
         expected
     }

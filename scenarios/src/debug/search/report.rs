@@ -92,6 +92,12 @@ impl Search<'_> {
         if !is_test && tally.within_model == 0 {
             gaps.push(format!("none of {runs} runs was within the fault model"));
         }
+        if is_test && 2 * succeeded * self.request.scenario.points[0].nodes_per_server() < made {
+            gaps.push(format!(
+                "without any fault, only {succeeded} of {made} operations succeeded; if the cluster was not ready, raise \
+                 `start_up`, and if standbys reject requests, set all_serve=false"
+            ));
+        }
         if !self.has_own_processes() {
             return gaps;
         }
@@ -100,11 +106,6 @@ impl Search<'_> {
             && !self.swarm.has_written_faults();
         if !is_calm && tally.reached().values().all(|runs| *runs == 0) {
             gaps.push(format!("no fault reached the programs in {runs} runs; make more"));
-        }
-        if succeeded * 2 < made {
-            gaps.push(format!(
-                "without any fault, only {succeeded} of {made} operations succeeded; if the cluster was not ready, raise `start_up`"
-            ));
         }
         for goal in tally.evidence.goals.values().filter(|goal| !goal.is_reached) {
             gaps.push(format!("in {runs} runs, {}", goal.if_missed));

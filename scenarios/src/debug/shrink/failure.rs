@@ -4,6 +4,7 @@ use sim_core::checker::Class;
 use sim_core::outcome::{Outcome, Verdict};
 
 use crate::load::expect::{Claim, Expectation};
+use crate::load::point::Point;
 
 /// What a run showed, and what a smaller one has to show too.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -35,9 +36,13 @@ impl Failure {
     }
 }
 
-/// The properties that a scenario expects to hold at one of its points.
-pub(crate) fn expected_at(expectations: &[Expectation], place: usize) -> Vec<String> {
-    let mut names = Vec::new();
+/// The properties that a scenario expects to hold at the point with this place, and those that the point owes.
+pub(crate) fn expected_at(
+    expectations: &[Expectation],
+    place: usize,
+    point: &Point,
+) -> Vec<String> {
+    let mut names = Vec::from_iter(point.derived.owed.properties.iter().map(|it| (*it).to_owned()));
     for expectation in expectations {
         if let Claim::Property { name, holds: true } = &expectation.claim
             && expectation.points.contains(&place)

@@ -56,6 +56,7 @@ pub(super) fn corrected(
                 missed
                     .or_else(|| idle_fault(point, aggregate))
                     .or_else(|| crash_before_start(point, aggregate))
+                    .or_else(|| undrawn_tail(room(limit), stat, point, aggregate))
             }),
             Watched::Availability => min.and_then(|share| {
                 unseen_unavailability(share, (point, aggregate), &watch())
@@ -67,6 +68,10 @@ pub(super) fn corrected(
                     .ends_before_a_fault()
                     .or_else(|| growing_latency(point, aggregate))
                     .or_else(unsent)
+                    .or_else(|| {
+                        let is_of_slowest = metric.name == "decide_max_ms";
+                        undrawn_tail(room(limit), stat, point, aggregate).filter(|_| is_of_slowest)
+                    })
             }),
             Watched::Other => None,
         }
@@ -84,11 +89,29 @@ fn luck(point: &Point, runs: u64) -> f64 {
 }
 
 /// That one of several faults had no effect in any run. Those of a profile count together, since it draws among them.
-fn idle_fault(point: &Point, aggregate: &Aggregate) -> Option<String> {
+pub(super) fn idle_fault(point: &Point, aggregate: &Aggregate) -> Option<String> {
     let entries = Vec::from_iter(point.places.iter().zip(&aggregate.bitten));
     let mut written = entries.chunk_by(|(one, _), (other, _)| one == other);
-    let idle = written.find(|faults| faults.iter().all(|(_, runs)| **runs == 0))?;
-    Some(format!("fault {} had no effect", idle[0].0 + 1))
+    let specs = &point.simulation.setup().faults;
+    // A `cut` is a fault in each direction, and nothing may flow in one of them.
+    let is_half_of_cut = |place: usize| {
+        let own = point.places.iter().position(|it| *it == place).map(|index| &specs[index].fault);
+        let Some(Fault::OneWay { from, to }) = own else { return false };
+        let back = Fault::OneWay { from: to.clone(), to: from.clone() };
+        specs.iter().zip(&aggregate.bitten).any(|(spec, runs)| spec.fault == back && *runs > 0)
+    };
+    let idle = written.find(|faults| {
+        faults.iter().all(|(_, runs)| **runs == 0) && !is_half_of_cut(*faults[0].0)
+    })?;
+    let place = *idle[0].0;
+    let name = match idle {
+        [_] => {
+            let index = point.places.iter().position(|it| *it == place)?;
+            point.names().shown(&specs[index].fault.to_string())
+        }
+        _ => "a profile".to_owned(),
+    };
+    Some(format!("fault {} ({name}) had no effect", place + 1))
 }
 
 /// That the only faults are crashes before the first election. The wait for that election is start-up and no outage, so
@@ -202,6 +225,22 @@ fn with_later_failover(
         spoken(worst(longest))
     );
     Found { note, ..found }
+}
+
+/// That the runs are too short to draw a measured delay which would use up the `room` below a limit on the worst one.
+#[cfg(feature = "command-line")]
+fn undrawn_tail(room: f64, stat: Stat, point: &Point, aggregate: &Aggregate) -> Option<String> {
+    let (key, met, longest) = crate::findings::tail::undrawn(point, aggregate)?;
+    let is_decisive = stat == Stat::Max && longest.saturating_sub(met).as_millis_f64() > room;
+    let longest = spoken(longest.as_millis_f64());
+    is_decisive.then(|| {
+        format!("the runs are too few to draw the {longest} of {key}: raise duration or seeds")
+    })
+}
+
+#[cfg(not(feature = "command-line"))]
+const fn undrawn_tail(_: f64, _: Stat, _: &Point, _: &Aggregate) -> Option<String> {
+    None
 }
 
 /// Under overload, a latency only measures the length of the run.

@@ -3,11 +3,10 @@
 //! Each is a coverage mark that the protocol does not list. Runs that miss one have not tested what its author meant them to.
 
 use records::aggregate::Aggregate;
-use sim_core::outcome::Verdict;
 
 use super::{Answer, Found};
 use crate::base::diagnostic::clean;
-use crate::load::expect::{Claim, Share};
+use crate::load::expect::Claim;
 use crate::load::point::Point;
 
 /// A message names so many.
@@ -20,14 +19,8 @@ pub(super) fn corrected(
     point: &Point,
     aggregate: &Aggregate,
 ) -> Found {
-    // A scenario that writes one of the other two has no `Sound` beside it.
-    let is_of_pass = matches!(
-        claim,
-        Claim::Sound { .. }
-            | Claim::Promises { .. }
-            | Claim::Verdict { verdict: Verdict::Pass, share: Share::All }
-    );
-    if !is_of_pass || found.answer != Answer::Holds || point.simulation.programs().is_none() {
+    if !claim.is_of_pass() || found.answer != Answer::Holds || point.simulation.programs().is_none()
+    {
         return found;
     }
 

@@ -5,6 +5,8 @@ use records::outage::RTO;
 use sim_core::fault::Exit;
 
 use super::{Answer, Found};
+use crate::base::key;
+use crate::base::numbers::spoken;
 use crate::findings::loss::{self, LOST_SPAN, Loss};
 use crate::load::expect::{Claim, RPO, Stat};
 use crate::load::point::Point;
@@ -36,6 +38,19 @@ pub(super) fn corrected(
     }
 }
 
+/// The milliseconds by which an asynchronous copy may be behind, if the user has not said. A lease can hide a lag for
+/// as long as it lasts (Patroni's docs/replication_modes.rst). Other systems take a copy for current up to `max_lag`.
+fn plausible_lag(point: &Point) -> Option<f64> {
+    point.derived.assumed.iter().find(|it| it.path == key::LAG.path)?;
+    // A lag in bytes has a known difference of its own.
+    if point.has(key::LAG_BYTES) {
+        return None;
+    }
+    let has_lease = point.resolved()[key::PROTOCOL.path]["managed_by"] == "replicas";
+    let lag = point.get(if has_lease { key::SESSION } else { key::MAX_LAG })?;
+    Some(lag.as_millis_f64())
+}
+
 fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> Found {
     let loss = Loss::of(point, aggregate);
     let measured = aggregate.samples.get(LOST_SPAN).map_or(0, |sample| sample.len() as u64);
@@ -55,6 +70,17 @@ fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> Found {
     }
     let answer = if loss.millis() <= limit { Answer::Holds } else { Answer::Broken(12) };
     let has_span = point.entry.metrics.iter().any(|metric| metric.name == LOST_SPAN);
+
+    if answer == Answer::Holds
+        && loss != Loss::None
+        && let Some(lag) = plausible_lag(point).filter(|lag| loss.millis() + lag > limit)
+    {
+        let note = format!(
+            ", but the replication lag is not known, and may be {}: lag= gives yours",
+            spoken(lag)
+        );
+        return Found::of_value(Answer::Open, loss.millis()).with_note(&note);
+    }
 
     match loss {
         Loss::All => Found::new(answer, "every copy of some data is lost"),

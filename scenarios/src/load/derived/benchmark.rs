@@ -9,10 +9,9 @@ use sim_core::setup::NetworkSpec;
 use sim_core::target::Target;
 use sim_core::time::Duration;
 
-use super::timing::Timing;
 use super::{Assumed, DEFAULT, Derivation, times};
 use crate::base::assumed::SHARED;
-use crate::base::document::{items, take_at, text_of};
+use crate::base::document::{items, items_at, take_at, text_of};
 use crate::base::key;
 use crate::load::curve::{self, CURVE, REASON, Search};
 use crate::load::defaults::schemas;
@@ -92,9 +91,10 @@ impl Derivation<'_> {
         }
 
         // The payload of a read is not replicated, so reads would flatter a store.
-        let is_beside_log = self.read::<Timing>(Timing::KEY).is_some_and(|it| it.only_writes);
-        if is_beside_log && json!(trial.load()).get("reads").is_some() {
-            let words = "only writes, as logs have no reads";
+        let is_compared =
+            !items_at(self.root, key::COMPARED.path).is_empty() && self.has("workload.payload");
+        if is_compared && json!(trial.load()).get("reads").is_some() {
+            let words = "only writes, as in a log";
             self.assume("workload.reads", json!("0%"), words, SHARED);
         }
 

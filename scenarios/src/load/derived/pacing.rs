@@ -1,13 +1,11 @@
-//! The pacing of leaders: the same for all compared sides, named in the answer, and allowed for by the liveness timeout.
+//! The pacing of leaders: named in the answer, and allowed for by the liveness timeout.
 
-use serde_json::json;
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::pacing::Pacing;
 use sim_core::simulation::Simulation;
 use sim_core::time::Duration;
 
-use super::{Assumed, DEFAULT, Derivation, Timing};
-use crate::base::assumed::SHARED;
+use super::{Assumed, DEFAULT, Derivation};
 use crate::base::key;
 use crate::load::defaults::schemas;
 use crate::systems::runs::resolve;
@@ -32,53 +30,22 @@ fn of_growth(pacing: Pacing) -> String {
 }
 
 impl Derivation<'_> {
-    /// Applies and names the pacing. Returns the views in a row that the protocol asks for; `None` if it has no pacemaker.
-    pub(super) fn pacing(&mut self) -> Option<u32> {
-        let nodes = self.valid_nodes()?;
-        if !schemas(self.entry).contains_key("timeout_factor") {
-            return None;
-        }
-        // Tendermint has a growth of its own unless it is given the common one, and no turns of several views.
-        let own = self.trial(nodes)?.pacing();
-        let has_turns = schemas(self.entry).contains_key("leader_views");
-        let wanted =
-            own.filter(|_| !self.has(key::LEADER_VIEWS.path)).map_or(1, |own| own.leader_views);
-
-        // Without faults no timeout ends.
+    /// Names the pacing, where faults let it act.
+    pub(super) fn pacing(&mut self) {
+        let keys = schemas(self.entry);
         let has_faults = self.has("fault") || self.has("network.loss");
-        if let Some(views) = self.read::<Timing>(Timing::KEY).and_then(|it| it.leader_views) {
-            let mut words = of_views(views);
-            words.extend((views > 1).then_some(", since one side needs that"));
-            if has_turns {
-                self.assume(key::LEADER_VIEWS.path, json!(views), &words, SHARED);
-            }
+        if !has_faults || !keys.contains_key("timeout_factor") {
+            return;
+        }
+        let Some(own) = self.own_trial().and_then(|trial| trial.pacing()) else { return };
 
-            let steps = self.read("protocol.growth_steps").unwrap_or(Pacing::USUAL.growth_steps);
-            let shared =
-                Pacing::USUAL.with_growth(self.read("protocol.growth_after").unwrap_or(1), steps);
-            let words =
-                if has_faults { of_growth(shared) + " on all sides" } else { String::new() };
-            if !self.has("protocol.timeout_growth") {
-                self.assume(
-                    key::TIMEOUT_FACTOR.path,
-                    json!(f64::from(shared.growth) / 1e3),
-                    &words,
-                    SHARED,
-                );
+        let views = (key::LEADER_VIEWS.path, of_views(own.leader_views));
+        let views = keys.contains_key("leader_views").then_some(views);
+        for (path, words) in views.into_iter().chain([(key::TIMEOUT_FACTOR.path, of_growth(own))]) {
+            if !self.has(path) {
+                self.assumed.push(Assumed::new(path, words, DEFAULT));
             }
         }
-
-        if let Some(own) = own.filter(|_| has_faults) {
-            for (path, words) in [
-                (key::LEADER_VIEWS.path, of_views(own.leader_views)),
-                (key::TIMEOUT_FACTOR.path, of_growth(own)),
-            ] {
-                if !self.has(path) && (has_turns || path != key::LEADER_VIEWS.path) {
-                    self.assumed.push(Assumed::new(path, words, DEFAULT));
-                }
-            }
-        }
-        Some(wanted)
     }
 
     /// How long the views of all faulty leaders may take.

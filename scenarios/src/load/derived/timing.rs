@@ -31,7 +31,7 @@ use crate::load::phrase::RPO;
 use crate::load::program::PROGRAM;
 use crate::team::providers;
 
-/// Least values from which the times of a run follow. All points of a command share the largest, so that they are
+/// Least values from which the times of a run follow. All points of a configuration share the largest, so that they are
 /// compared over the same time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -42,22 +42,11 @@ pub(crate) struct Timing {
     until: Duration,
     /// Time that anything due may take after the faults.
     wait: Duration,
-    /// Views in a row of each leader, where several protocols with a pacemaker are compared.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) leader_views: Option<u32>,
-    /// Whether stores get only writes in a benchmark, since they are compared with logs.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) only_writes: bool,
 }
 
 impl Timing {
     /// Its key in a scenario.
     pub(crate) const KEY: &'static str = "timing";
-
-    /// What decides when faults strike and when the load ends.
-    pub(crate) const fn of_faults(self) -> [Duration; 2] {
-        [self.timeout, self.until]
-    }
 
     /// What is enough for both.
     pub(crate) fn and(self, other: Self) -> Self {
@@ -65,13 +54,20 @@ impl Timing {
             timeout: self.timeout.max(other.timeout),
             until: self.until.max(other.until),
             wait: self.wait.max(other.wait),
-            leader_views: self.leader_views.max(other.leader_views),
-            only_writes: self.only_writes || other.only_writes,
         }
     }
 }
 
 const SECOND: Duration = Duration::from_secs(1);
+
+/// The default of `failover_timeout`.
+const SENTINEL_FAILOVER_TIMEOUT: Duration = Duration::from_secs(180);
+
+/// The elections without a winner that a run with `split_vote` has the time for.
+const SPLITS_IN_A_ROW: u64 = 3;
+
+/// A client's timeout sets the pace of a run up to this length.
+const LONGEST_RETRY: Duration = Duration::from_secs(2);
 
 /// Round trips that a client waits: the nine message delays of HotStuff, and a redirect.
 const CLIENT_TRIPS: u64 = 6;
@@ -146,7 +142,9 @@ impl Derivation<'_> {
         let loss = self.read("network.loss").unwrap_or(Ratio::new(0, 1));
         let client = self.client_timeout(trial.as_ref(), !loss.is_never());
         let is_service = self.entry.about.is_service;
-        let timeout = own.max(if is_service { client } else { Duration::ZERO }).max(least.timeout);
+        // A client that waits for long delays no start-up, and is waited for after the faults.
+        let patient = if is_service { client } else { Duration::ZERO };
+        let timeout = own.max(patient.min(LONGEST_RETRY)).max(least.timeout);
 
         let written: Option<Duration> = self.read("horizon");
         let rounds = Rounds::of(trial.as_ref());
@@ -201,6 +199,7 @@ impl Derivation<'_> {
         let faults_end = self.end_of_faults(nodes, moment.max);
         let gap = workload.rate.map_or(workload.think, |rate| rate.interval(self.client_batch()));
         let after = times(SECOND, 5).max(times(timeout, 6)).max(times(gap, 20));
+        let after = after.max(if self.has("fault") { times(patient, 3) } else { Duration::ZERO });
         let after = after.max(self.wait_of_connected_client(timeout));
         let after = after.max(self.wait_of_driver(trial.as_ref()));
         let call = slowest_call(self.root);
@@ -251,7 +250,7 @@ impl Derivation<'_> {
         let requests = workload.rate.map_or(0, |_| until.as_nanos() / gap.as_nanos().max(1));
         let released = requests.saturating_mul(EVENTS * nodes).min(10 * Limits::default().events);
         self.event_limit(workload, nodes, (until, horizon), released);
-        Some(Timing { timeout, until, wait, ..least })
+        Some(Timing { timeout, until, wait })
     }
 
     /// How long a client with a connection may need to be served again; zero for other clients. It can begin its longest
@@ -342,7 +341,15 @@ impl Derivation<'_> {
             return Duration::ZERO;
         }
         let limits = limits_on_harm(self.root).into_iter().filter(|(name, _)| *name != RPO);
-        limits.map(|(_, millis)| outlasting(millis)).max().unwrap_or_default()
+        let allowed = limits.map(|(_, millis)| outlasting(millis)).max().unwrap_or_default();
+        if self.read("protocol.split_vote") != Some(true) {
+            return allowed;
+        }
+
+        // The monitors wait twice their timeout, and the next vote may split by itself.
+        let timeout = self.read("protocol.failover_timeout").unwrap_or(SENTINEL_FAILOVER_TIMEOUT);
+        let session: Duration = self.read("protocol.session").unwrap_or_default();
+        allowed.max(times(timeout, 2 * SPLITS_IN_A_ROW) + times(session, 2))
     }
 
     /// How long the rounds of a protocol may take, or the spreading of news.

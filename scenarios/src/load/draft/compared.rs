@@ -35,7 +35,7 @@ fn own_paths(entry: &Entry) -> Vec<String> {
 }
 
 /// The protocols that the key names, itself or by a system.
-pub(super) fn sides(draft: &mut Draft<Context>) -> Vec<&'static Entry> {
+fn sides(draft: &mut Draft<Context>) -> Vec<&'static Entry> {
     let names: Vec<String> = section(&draft.root, COMPARED, &mut draft.errors).unwrap_or_default();
     let written = items_at(&draft.root, COMPARED);
     let known: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
@@ -53,7 +53,8 @@ pub(super) fn sides(draft: &mut Draft<Context>) -> Vec<&'static Entry> {
     sides
 }
 
-/// Removes the keys that only other sides have, and gives logs and stores one load.
+/// Removes the keys that only other sides have, and gives a log or a store the load of a comparison. That does not
+/// depend on the others, or a third side would change the order of two.
 pub(super) fn match_sides(draft: &mut Draft<Context>) -> Step {
     let sides = sides(draft);
     let (Some(entry), [_, ..]) = (draft.context.entry, &sides[..]) else { return Ok(()) };
@@ -63,13 +64,13 @@ pub(super) fn match_sides(draft: &mut Draft<Context>) -> Step {
             take_at(&mut draft.root, &path);
         }
     }
-    if sides.iter().all(|side| side.about.is_service) {
-        let are_long = sides.iter().any(|side| registry::has_controller(side));
-        // Where one side counts its lost writes, the others do so too.
-        if are_long && entry.properties.contains(&NO_LOST_WRITE) {
+    if entry.about.is_service {
+        // Some stores count their lost writes only on request.
+        if entry.properties.contains(&NO_LOST_WRITE) {
             draft.set_default("check", &json!([NO_LOST_WRITE]));
         }
-        set_load(draft, &own, if are_long { RATE_OF_LONG_RUNS } else { RATE });
+        let is_long = registry::has_controller(entry) && draft.root.at("protocol.like").is_some();
+        set_load(draft, &own, if is_long { RATE_OF_LONG_RUNS } else { RATE });
     }
     Ok(())
 }

@@ -266,9 +266,8 @@ fn deriving(draft: &Draft<Context>) -> Option<&'static Entry> {
 /// Chooses how long a leader keeps its turn, and how many requests a proposal takes.
 pub(super) fn assume_pace(draft: &mut Draft<Context>) -> Step {
     let Some(entry) = deriving(draft) else { return Ok(()) };
-    let (assumed, leader_views) = derived::fill_in_pace(&mut draft.root, entry);
+    let assumed = derived::fill_in_pace(&mut draft.root, entry);
     draft.context.derived.assumed.extend(assumed);
-    draft.context.derived.leader_views = leader_views;
     Ok(())
 }
 

@@ -8,7 +8,7 @@ use sim_core::setup::{MAX_NODES, NetworkSpec};
 use sim_core::time::Duration;
 
 use super::point::{Context, has_faults};
-use super::{Draft, Step, compared};
+use super::{Draft, Step};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{items, items_at, read_at, take_at, text_of};
 use crate::base::key;
@@ -409,11 +409,7 @@ pub(super) fn assume_voters(draft: &mut Draft<Context>) -> Step {
 
 /// Puts the clients beside nodes, where any other place would hide what a partition does.
 pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
-    // Unknown sides have been reported once.
-    let Some(entry) = draft.context.entry.filter(|_| draft.errors.is_empty()) else {
-        return Ok(());
-    };
-    let sides = compared::sides(draft);
+    let Some(entry) = draft.context.entry else { return Ok(()) };
     let (root, derives) = (&draft.root, draft.context.defaults.has(Change::Derives));
     let faults = items_at(root, "fault");
     let is_of = |fault: &Settings, kinds: &[&str]| {
@@ -443,7 +439,7 @@ pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
         && counts_all
         && is_open
         && faults.iter().any(splits_a_site)
-        && placement::default(root, entry, &sides).is_none()
+        && placement::default(root, entry).is_none()
     {
         draft.assume(
             PLACEMENT,
@@ -452,7 +448,7 @@ pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
         );
     }
     if placement::can_cut(&draft.root)
-        && let Some((rule, words)) = placement::default(&draft.root, entry, &sides)
+        && let Some((rule, words)) = placement::default(&draft.root, entry)
     {
         draft.assume(PLACEMENT, &json!(rule), words);
     }

@@ -38,13 +38,12 @@ pub(crate) fn as_if_in(file: &std::path::Path, text: &str) -> Option<Scenario> {
     let found = Found { shown, stem, text: text.to_owned(), folder };
     let (mut sources, mut edits) = (Sources::default(), Edits::default());
     let files = Files::Unwritten(&found);
-    let mut scenario = [read("", files, &edits, Profiles::Everywhere, &mut sources).ok()?];
-    let again = |_, _: &Scenario, timing| {
+    let mut scenario = read("", files, &edits, Profiles::Everywhere, &mut sources).ok()?;
+    let again = |timing| {
         edits.set = vec![timing];
         read("", files, &edits, Profiles::Everywhere, &mut sources)
     };
     super::share_timing(&mut scenario, again).ok()?;
-    let [scenario] = scenario;
     selected(scenario).ok()
 }
 

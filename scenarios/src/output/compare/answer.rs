@@ -14,8 +14,9 @@ use crate::base::key;
 use crate::base::numbers::{and, capitalised};
 use crate::findings::columns::{Cell, NO_OUTAGE};
 use crate::findings::compared::{Compared, FIXED, rate};
-use crate::findings::comparison::Side;
+use crate::findings::comparison::{Meaning, Side};
 use crate::findings::equal_defaults::Withdrawn;
+use crate::findings::gate::Gate;
 use crate::findings::ranking::{ENOUGH_PAIRS, Unproven, Win, sample};
 use crate::output::outcome::{Mark, noun};
 use crate::output::screen::saturation;
@@ -24,10 +25,27 @@ use crate::output::{caveat, effect};
 /// A mark and its sentence.
 pub(super) type Marked = (Mark, String);
 
-/// All sentences of the answer. A failure outweighs any effect, and so comes first.
-pub(super) fn sentences(compared: &Compared<'_>, conclusions: &[Concluded]) -> Vec<Marked> {
-    let (mut all, others): (Vec<Marked>, Vec<Marked>) =
-        verdicts(compared, conclusions).into_iter().partition(|(mark, _)| *mark == Mark::Fail);
+/// All sentences of the answer. The first has the mark of the exit code, so a failure comes before any effect.
+pub(super) fn sentences(
+    compared: &Compared<'_>,
+    conclusions: &[Concluded],
+    gate: &Gate<'_>,
+) -> Vec<Marked> {
+    let worst = Mark::of_status(gate.status());
+    let mut others = verdicts(compared, conclusions);
+    // Runs that fail as their scenario expects are no failure of the comparison.
+    for (mark, _) in others.iter_mut().filter(|(mark, _)| *mark < worst.min(Mark::Caveat)) {
+        *mark = Mark::Permitted;
+    }
+    let mut all = Vec::from_iter(others.extract_if(.., |(mark, _)| *mark < Mark::Caveat));
+    all.sort_by_key(|(mark, _)| *mark);
+
+    let is_explained = gate.status().passes() || all.first().is_some_and(|it| it.0 == worst);
+    if !gate.limits.is_empty() || !is_explained {
+        // The pass of the sides' own runs would read as a second verdict.
+        others.retain(|(mark, _)| *mark != Mark::Pass);
+        all.insert(0, super::gate::verdict(gate, compared));
+    }
     all.extend(if compared.curves.is_empty() { ranking(compared) } else { vec![peaks(compared)] });
     all.extend(others);
     let guarantees = unequal::guarantees(compared, conclusions);
@@ -272,7 +290,7 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
     }
     let Some(measured) = compared.ranking.columns.get(FIXED) else {
         return vec![(
-            Mark::Undecided,
+            Mark::Figures,
             "The sides have no metric in common that tells them apart.".to_owned(),
         )];
     };
@@ -286,7 +304,11 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
             && measured.cells.iter().all(has_value)
     };
     let (values, mut all) = (effect::values(compared, FIXED), Vec::new());
-    let named = compared.headline.filter(|_| !compared.named.is_empty() && safe[0] == 0);
+    let named = compared.headline.filter(|row| {
+        !compared.named.is_empty()
+            && safe[0] == 0
+            && (row.meaning != Meaning::Open || row.pairs.censored() > 0)
+    });
     if let Some(significant) = effect::significant(compared, FIXED) {
         all.push((Mark::Figures, format!("{values}; {significant}.")));
     } else if compared.withdrawn.iter().any(|it| it.win.column == FIXED) {
@@ -294,16 +316,24 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
     } else if let Some(headline) = named {
         all.push((Mark::Figures, difference::sentence(compared, headline)));
     } else if effect::is_tie(compared, FIXED) {
-        all.push((Mark::Figures, format!("{values}; a tie, within 5 %.")));
+        let lossy = Vec::from_iter(compared.lossy_sides().iter().map(|it| &compared.names[*it]));
+        let verdict = match lossy.len() {
+            count if count == 0 || count == compared.sides.len() => "a tie, within 5 %".to_owned(),
+            _ => format!("within 5 %, but {} can lose writes", and(&lossy)),
+        };
+        all.push((Mark::Figures, format!("{values}; {verdict}.")));
     } else if let Some(unproven) = compared.ranking.unproven(compared.sides, FIXED) {
-        all.push((Mark::Undecided, too_few(compared, &unproven)));
+        all.push((Mark::Figures, too_few(compared, &unproven)));
     } else if !safe.iter().all(is_ranked) || !compared.ranking.is_tested(FIXED) {
         all.push((Mark::Figures, format!("{values}.")));
     } else if let Some(needed) = compared.ranking.needed(compared.sides[0].points[0].1.len()) {
         all.push((
-            Mark::Undecided,
+            Mark::Figures,
             format!("{values}. Too few runs to rank the sides: at least {needed} are needed."),
         ));
+    } else if let Some(seeds) = seeds_for_many(compared, &safe) {
+        let advice = format!("Too few seeds to rank {} sides: try seeds={seeds}", safe.len());
+        all.push((Mark::Figures, format!("{values}. {advice}.")));
     } else {
         all.push((Mark::Figures, format!("{values}; no significant difference.")));
     }
@@ -316,6 +346,19 @@ fn ranking(compared: &Compared<'_>) -> Vec<Marked> {
         effect::unequal_totals(compared).map(|text| (Mark::Caveat, capitalised(&text) + ".")),
     );
     all
+}
+
+/// More seeds, if sides lie far apart, and the correction for their many pairs has left no difference significant.
+fn seeds_for_many(compared: &Compared<'_>, safe: &[usize]) -> Option<usize> {
+    const FAR: f64 = 1.5;
+    let seeds = compared.sides[0].points[0].1.len();
+    let are_far = |cells: &Vec<Cell>| {
+        let values = || safe.iter().filter_map(|side| cells[*side].value());
+        values().fold(0.0, f64::max) > FAR * values().fold(f64::INFINITY, f64::min)
+    };
+    let is_few = safe.len() > 2 && seeds < 2 * ENOUGH_PAIRS;
+    (is_few && compared.ranking.columns[FIXED].cells.iter().any(are_far))
+        .then_some(2 * ENOUGH_PAIRS)
 }
 
 /// Two versions of a job may fail equally often, and still differ in what their users ask about.
@@ -333,10 +376,15 @@ fn time_and_cost_of_jobs(compared: &Compared<'_>) -> Vec<Marked> {
 }
 
 /// Adds `answer`, `conclusion`, `caveats` and the `conclusions` of the sides to a document.
-pub(crate) fn add_to(compared: &Compared<'_>, conclusions: &[Concluded], document: &mut Json) {
+pub(crate) fn add_to(
+    compared: &Compared<'_>,
+    conclusions: &[Concluded],
+    gate: &Gate<'_>,
+    document: &mut Json,
+) {
     document["conclusions"] = json!(conclusions);
-    let mut sentences = sentences(compared, conclusions);
-    sentences.retain(|(mark, _)| *mark != Mark::Pass);
+    let mut sentences = sentences(compared, conclusions, gate);
+    sentences.retain(|(mark, _)| *mark != Mark::Pass || !gate.limits.is_empty());
     let text = sentences.into_iter().map(|(_, text)| text).collect::<Vec<_>>().join(" ");
     let metric = compared.ranking.columns.get(FIXED).map(|it| it.column.metric);
     let kind = match metric {

@@ -6,7 +6,6 @@ use crate::findings::caveat::Caveat;
 use crate::findings::compared::Compared;
 use crate::findings::gate::Gate;
 use crate::output::extra_runs::Checked;
-use crate::output::outcome::Mark;
 use crate::output::screen::{Block, Screen, saturation, setup};
 use crate::runs::plan::Plan;
 
@@ -25,14 +24,9 @@ pub(crate) fn screen(
         || compared.names.join(" vs "),
         |plan| setup(&plan.points, " vs ", plan.seeds.len()),
     )));
-    let (verdict, mut sentences) =
-        (gate::verdict(gate, compared), answer::sentences(compared, conclusions));
-    // Below a gate that fails, the pass of the sides' own runs would read as a second verdict.
-    sentences.retain(|(mark, _)| verdict.is_none() || *mark != Mark::Pass);
-    for (mark, sentence) in verdict.into_iter().chain(sentences) {
+    for (mark, sentence) in answer::sentences(compared, conclusions, gate) {
         screen.say(mark.symbol(), &sentence);
     }
-    gate::ignored(gate).iter().for_each(|sentence| screen.say(" ", sentence));
     match plan.filter(|_| !compared.curves.is_empty()) {
         Some(plan) => {
             screen.gap();

@@ -1,4 +1,4 @@
-//! The verdict of `compare --fail-on`, in words and as JSON.
+//! The verdict of a comparison, in words and as JSON.
 
 use reports::stats::Interval;
 use serde_json::{Value as Json, json};
@@ -7,20 +7,16 @@ use crate::base::diagnostic::clean;
 use crate::base::numbers::{amount, short};
 use crate::base::status::Status;
 use crate::findings::compared::Compared;
-use crate::findings::gate::{Gate, Held, STATUS};
+use crate::findings::gate::{Gate, Held};
 use crate::output::outcome::Mark;
 
-/// The first sentence of the comparison, which explains its exit code; `None` without `--fail-on`.
-pub(crate) fn verdict(gate: &Gate<'_>, compared: &Compared<'_>) -> Option<(Mark, String)> {
-    if !gate.counts {
-        return None;
-    }
+/// The sentence that explains the exit code.
+pub(super) fn verdict(gate: &Gate<'_>, compared: &Compared<'_>) -> (Mark, String) {
     let status = gate.status();
     let of_side = gate.sides.iter().rposition(|own| *own == status);
     let of_limit = gate.limits.iter().find(|held| held.status == status);
 
     let text = match (of_side, of_limit) {
-        _ if status.passes() && gate.limits.is_empty() => "PASS: every side passes".to_owned(),
         _ if status.passes() => "PASS: no limit of --fail-on is exceeded".to_owned(),
         (None, Some(held)) => {
             let (side, limit) = (&compared.names[held.side], clean(&held.threshold.written));
@@ -42,15 +38,7 @@ pub(crate) fn verdict(gate: &Gate<'_>, compared: &Compared<'_>) -> Option<(Mark,
             }
         }
     };
-    Some((Mark::of_status(status), text + "."))
-}
-
-/// That a side fails or is undecided, although the command exits with 0.
-pub(crate) fn ignored(gate: &Gate<'_>) -> Option<String> {
-    let is_ignored = !gate.counts && !gate.status().passes();
-    is_ignored.then(|| {
-        format!("The exit code ignores these verdicts; --fail-on {STATUS} makes them count.")
-    })
+    (Mark::of_status(status), text + ".")
 }
 
 /// A line for each limit, side and point.
@@ -123,8 +111,4 @@ pub(crate) fn add_to(gate: &Gate<'_>, compared: &Compared<'_>, document: &mut Js
     };
     document["status"] = json!(gate.status().word());
     document["limits"] = gate.limits.iter().map(limit).collect();
-    if let Some((_, verdict)) = verdict(gate, compared) {
-        let rest = document["answer"].as_str().unwrap_or_default();
-        document["answer"] = json!(format!("{verdict} {rest}").trim_end());
-    }
 }

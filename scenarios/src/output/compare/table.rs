@@ -5,6 +5,7 @@ use crate::findings::compared::{Compared, FIXED};
 use crate::findings::ranking::Measured;
 use crate::load::expect::Stat;
 use crate::output::effect::noun;
+use crate::output::outcome;
 use crate::output::screen::{Block, Screen, table};
 
 /// The longest name of a row.
@@ -22,8 +23,13 @@ fn heading(measured: &Measured) -> String {
 /// A row for each side at each point, with these columns.
 fn by_side(compared: &Compared<'_>, columns: &[Measured]) -> Vec<Vec<String>> {
     let subject = compared.subject();
-    let mut rows =
+    let mut rows: Vec<Vec<String>> =
         vec![[subject.to_owned()].into_iter().chain(columns.iter().map(heading)).collect()];
+    // Right after the metric of the answer, since a side that loses writes may only look faster.
+    let (has_losses, place) = (!compared.lossy_sides().is_empty(), 1 + FIXED + 1);
+    if has_losses {
+        rows[0].insert(place, "data".to_owned());
+    }
     let points = (table::ROWS / compared.sides.len()).max(1);
     for (point, label) in compared.labels.iter().enumerate().take(points) {
         for (side, name) in compared.names.iter().enumerate() {
@@ -33,7 +39,12 @@ fn by_side(compared: &Compared<'_>, columns: &[Measured]) -> Vec<Vec<String>> {
                 name.strip_prefix(&format!("{subject}=")).unwrap_or(name).to_owned()
             };
             let cells = columns.iter().map(|it| table::text(&it.column, &it.cells[point][side]));
-            rows.push([clipped(&name, NAME)].into_iter().chain(cells).collect());
+            let mut row = Vec::from_iter([clipped(&name, NAME)].into_iter().chain(cells));
+            if has_losses {
+                let loss = compared.standings[side].observed.losses.get(point);
+                row.insert(place, loss.map_or("not known".to_owned(), |it| outcome::loss(*it)));
+            }
+            rows.push(row);
         }
     }
     rows

@@ -66,7 +66,6 @@ pub(super) fn tells(summary: &Summary, caveat: &Caveat) -> bool {
             harms.iter().any(|it| matches!(it, Fact::Unserved { .. }))
                 || figures.iter().any(|it| matches!(it, Fact::Outage { failed: [..1.0, _], .. }))
         }
-        Caveat::RarelyChecked { property, .. } => summary.undecided.contains(property),
         _ => false,
     }
 }
@@ -90,16 +89,24 @@ pub(super) fn add(
     let is_at_outcome = is_at_outcome && !outcome.is_empty();
     let [own, mark] =
         if is_at_outcome { [summary.mark.symbol(), " "] } else { [" ", summary.mark.symbol()] };
+    // The worst mark is the first line.
+    let is_first = !is_at_outcome && summary.mark < Mark::Permitted;
+    if is_first {
+        screen.say(mark, &summary.text);
+    }
+    if findings.unmet().is_some_and(|check| check.found.case.is_some()) {
+        screen.say(
+            " ",
+            "The scenario leaves that open. All that follows is about the runs without it.",
+        );
+    }
     if !outcome.is_empty() {
         screen.say(own, &outcome.join(" "));
     }
     // The outcome of a partial pass says who was not served.
     let is_told = matches!(findings.conclusion, Conclusion::Partial(_)) && is_at_outcome;
-    if !is_told {
+    if !is_told && !is_first {
         screen.say(mark, &summary.text);
-    }
-    if let Conclusion::LivenessUndecided { property } = findings.conclusion {
-        screen.say(" ", &format!("The exit code ignores this; {property}=holds makes it count."));
     }
     summary.guarantees.iter().for_each(|sentence| screen.say(" ", sentence));
     let mut details: Vec<String> = is_told.then(|| summary.text.clone()).into_iter().collect();

@@ -13,11 +13,11 @@ use crate::base::terminal::aligned;
 use crate::debug::account::label::with_plain_sets;
 use crate::debug::export::witness::is_found_afterwards;
 use crate::findings::caveat::{self, Caveat};
-use crate::findings::experience::Unserved::{CutOff, Overloaded};
-use crate::findings::experience::{Experience, Fact, aggregate_of};
+use crate::findings::evaluate::{Answer, Found, owed};
+use crate::findings::experience::{Experience, aggregate_of};
 use crate::findings::judged::{blame, unjudged};
 use crate::findings::outcome::{verdict_mark, with_options, with_short_times};
-use crate::findings::sweep::{Conclusion, Findings, undecided_liveness};
+use crate::findings::sweep::{Conclusion, Findings};
 use crate::load::identity::identity;
 use crate::load::label::Labels;
 use crate::load::point::Point;
@@ -38,18 +38,12 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
     if outcome.verdict == Verdict::Pass {
         let experience = Experience::of_point(point, &aggregate);
         let mark = Mark::of_pass(&experience);
-        let is_unserved = experience
-            .harms
-            .iter()
-            .any(|it| matches!(it, Fact::Unserved { why: CutOff | Overloaded { .. }, .. }));
-        match undecided_liveness(std::slice::from_ref(&aggregate)) {
-            Some(Conclusion::LivenessUndecided { property }) if !is_unserved => {
-                screen.say(
-                    Mark::Undecided.symbol(),
-                    &format!("UNDECIDED: {property} was not checked in this run."),
-                );
+        match owed::of_run(point, &aggregate) {
+            Some(Found { answer, note, .. }) => {
+                let word = if answer == Answer::Open { "UNDECIDED" } else { "FAIL" };
+                screen.say(answer.mark(), &format!("{word}: {note}."));
             }
-            _ => add_verdict(point, outcome, mark.symbol(), &mut screen),
+            None => add_verdict(point, outcome, mark.symbol(), &mut screen),
         }
         let lines = sentences(&experience, point.entry.about.is_service, &Labels::of(&[]));
         if !lines.is_empty() {
@@ -197,22 +191,20 @@ pub(crate) fn screen(
         _ => false,
     };
     if is_implied && !has_passed {
+        add_verdict(point, outcome, verdict_mark(outcome.verdict), &mut screen);
         let lines = lead::outcome(findings, summary);
         if !lines.is_empty() {
             screen.say(" ", &lines.join(" "));
         }
     } else {
         lead::add(findings, summary, Vec::new(), &mut screen);
-    }
-    if !has_passed {
-        add_verdict(point, outcome, verdict_mark(outcome.verdict), &mut screen);
+        if !has_passed {
+            add_verdict(point, outcome, verdict_mark(outcome.verdict), &mut screen);
+        }
     }
     for caveat in &summary.caveats {
-        // The lines below say these of the run itself.
-        let is_below = matches!(
-            caveat,
-            Caveat::RarelyChecked { .. } | Caveat::Unanswered { .. } | Caveat::IdleFault { .. }
-        );
+        // The lines below say this of the run itself.
+        let is_below = matches!(caveat, Caveat::Unanswered { .. });
         if !is_below && !lead::tells(summary, caveat) {
             screen.say("!", &caveat.to_string());
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
+use sim_core::durability::NO_LOST_WRITE;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::{Step, StepKind};
 
@@ -19,6 +20,7 @@ use crate::debug::export::message::{Fate, messages};
 use crate::debug::export::stall::Stall;
 use crate::debug::incident::{Incident, incidents};
 use crate::debug::reproduce::Explained;
+use crate::findings::caveat::missing_sync;
 use crate::findings::experience::aggregate_of;
 use crate::findings::pictured::ordinary_wait;
 use crate::load::label::with_names;
@@ -73,6 +75,11 @@ pub(crate) fn opening(point: &Point, outcome: &Outcome, account: &Account) -> Sc
         run::served(point, outcome).into_iter().for_each(|it| screen.say(" ", &it));
     }
     account.sentences.iter().for_each(|sentence| screen.say(" ", sentence));
+    if outcome.first_violation().is_some_and(|breach| breach.property == NO_LOST_WRITE)
+        && let Some(cause) = missing_sync(point)
+    {
+        screen.say(" ", &cause.to_string());
+    }
     screen
 }
 

@@ -14,8 +14,7 @@ use sim_core::settings::Origin;
 use super::{Block, Screen, grid, lead, setup, strip, table, typed};
 use crate::base::diagnostic::{clean, clipped};
 use crate::findings::budget::Budget;
-use crate::findings::evaluate::unjudged::longer_horizon;
-use crate::findings::evaluate::{Answer, Remedy};
+use crate::findings::evaluate::{Answer, Debt, Remedy};
 use crate::findings::failure::Failure;
 use crate::findings::judged::{blame, lost_quorum};
 use crate::findings::outcome::{with_options, with_short_times};
@@ -152,7 +151,7 @@ fn other_caveats(summary: &Summary, screen: &mut Screen) {
 fn remark(findings: &Findings<'_>) -> Option<String> {
     let is_lossy =
         findings.plan.points.iter().any(|point| !point.simulation.setup().network.loss.is_never());
-    if let (Conclusion::LivenessUndecided { property }, true) = (&findings.conclusion, is_lossy) {
+    if let (Some(Debt::Liveness(property)), true) = (findings.debt(), is_lossy) {
         return Some(format!(
             "The loss never ends, so {property} has no deadline that could be checked."
         ));
@@ -160,7 +159,7 @@ fn remark(findings: &Findings<'_>) -> Option<String> {
     let is_short = |point: &Point| {
         point.document().get(key::HORIZON.path).is_some_and(|it| it.origin != Origin(0))
     };
-    if let Conclusion::LivenessUndecided { property } = &findings.conclusion
+    if let Some(Debt::Liveness(property)) = findings.debt()
         && findings.plan.points.iter().all(is_short)
     {
         return Some(format!("The runs may end before {property} is due: try a longer duration."));
@@ -223,7 +222,9 @@ fn explain(findings: &Findings<'_>, failure: &Failure, screen: &mut Screen) {
 /// The limits and other expectations that the conclusion does not name.
 fn checks(findings: &Findings<'_>, summary: &Summary, screen: &mut Screen) {
     let rest = findings.checks.iter().skip(usize::from(findings.unmet().is_some()));
-    let all: Vec<&Check<'_>> = rest.filter(|it| !it.is_usual() && !it.claim.is_control()).collect();
+    let is_own =
+        |it: &&Check<'_>| !it.is_usual() && !it.claim.is_control() || it.found.debt.is_some();
+    let all: Vec<&Check<'_>> = rest.filter(is_own).collect();
     // The sentences of a built-in scenario say what its limits show. A limit of the user is confirmed.
     let has_sentences = findings.plan.points.iter().all(|point| {
         !point.sentences.is_empty() && !point.derived.written.iter().any(|key| key == "expect")
@@ -258,12 +259,14 @@ fn checks(findings: &Findings<'_>, summary: &Summary, screen: &mut Screen) {
     }
 }
 
-/// The command that would test what these plain words left untested: an event that a use case requires, or a liar
-/// that had nothing to lie about.
+/// The command that would test what these plain words left untested: an open case, an event that a use case
+/// requires, or a liar that had nothing to lie about.
 pub(crate) fn testing(findings: &Findings<'_>, plain: Option<&str>) -> Option<String> {
     let keeps_ballots =
         |point: &Point| point.derived.assumed.iter().any(|it| it.words == KEPT_BALLOTS);
+    let case = findings.unmet().and_then(|check| check.found.case.as_deref());
     let setting = match &findings.conclusion {
+        _ if let Some(words) = case => words,
         Conclusion::NotTested(_, untested) => untested.setting.as_deref()?,
         Conclusion::Undecided if findings.plan.points.iter().any(keeps_ballots) => {
             "strategy=equivocate"
@@ -311,15 +314,14 @@ pub(crate) fn next(
         return trace(failure.run);
     }
     if let Some(check) = findings.unmet() {
+        if let Some(words) = &check.found.case {
+            return format!("{again} {words}");
+        }
         return match check.found.remedy {
             Some(Remedy::Seeds(seeds)) => format!("sweep --resume {dir} --seeds 0..{seeds}{allow}"),
             Some(Remedy::Horizon(horizon)) => format!("{again} duration={horizon}"),
             None => trace(findings.worst_run().unwrap_or(check.point as u64)),
         };
-    }
-    let horizon = findings.aggregates.iter().filter_map(longer_horizon).max();
-    if let (Conclusion::LivenessUndecided { .. }, Some(horizon)) = (&findings.conclusion, horizon) {
-        return format!("{again} duration={horizon}");
     }
     let is_recorded = plan.points[0].answers.is_some();
     if is_recorded && findings.is_fault_free() {

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::wrappers::{self, Role};
 use super::{BACKOFF, SETUP};
 use crate::formats::configuration::Node;
+use crate::systems::deployment::is_name_of_zone;
 use crate::systems::flag::JAVA_NEVER;
 use crate::systems::reading::{
     COPIES, GIVEN_VOTERS, Parse, Reading, VOTERS, machines, whole_number,
@@ -78,6 +79,9 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
     }
     missing_roles(&Vec::from_iter(of_role(Role::Server)), reading);
     brokers(&Vec::from_iter(of_role(Role::Server)), reading);
+    if has_controller && of_role(Role::Topic).all(|topic| topic.get(IN_SYNC).is_none()) {
+        disputed_minimum(&Vec::from_iter(of_role(Role::Server)), reading);
+    }
     if let Some(second) = of_role(Role::Topic).nth(1) {
         reading.refuse(second, "this is a second topic, but the model has one: keep only that one");
     }
@@ -154,6 +158,21 @@ fn missing_roles(servers: &[&Node], reading: &mut Reading) {
     }
 }
 
+/// The controllers' `min.insync.replicas` counts only in clusters with eligible leader replicas, which are the default
+/// for new ones from 4.1. Elsewhere each leader enforces its own (`Partition.effectiveMinIsr`).
+fn disputed_minimum(servers: &[&Node], reading: &mut Reading) {
+    let of_controllers = reading.value(IN_SYNC).unwrap_or("1").to_owned();
+    let of_brokers =
+        servers.iter().filter(|it| has_only(it, "broker")).filter_map(|it| it.get(IN_SYNC));
+    if of_brokers.into_iter().any(|it| it.text.trim() != of_controllers) {
+        reading.flags.remove(IN_SYNC);
+        reading.unknown(IN_SYNC, &of_controllers);
+        reading.report(format!(
+            "Brokers and controllers disagree on {IN_SYNC}, and the version of the cluster decides which value counts."
+        ));
+    }
+}
+
 /// The brokers that have a file or a container each, and whether they know their racks.
 fn brokers(servers: &[&Node], reading: &mut Reading) {
     let brokers = Vec::from_iter(servers.iter().filter(|it| !has_only(it, "controller")));
@@ -167,8 +186,9 @@ fn brokers(servers: &[&Node], reading: &mut Reading) {
     // Kafka ignores racks unless each broker has one, and a rack that all share spreads nothing.
     let racks = Vec::from_iter(brokers.iter().filter_map(|it| it.get("broker.rack")));
     let differ = racks.iter().any(|it| it.text != racks[0].text || it.is_open());
-    reading.file.racks |=
-        !racks.is_empty() && racks.len() == brokers.len() && (differ || racks.len() == 1);
+    if !racks.is_empty() && racks.len() == brokers.len() && (differ || racks.len() == 1) {
+        reading.take_racks(racks[0], racks.iter().all(|it| is_name_of_zone(it.text.trim())));
+    }
 }
 
 fn settings(role: Role, section: &Node, has_controller: bool, reading: &mut Reading) {
@@ -181,7 +201,7 @@ fn settings(role: Role, section: &Node, has_controller: bool, reading: &mut Read
         if flag == COPIES && node.text == "-1" {
             reading.harmless(node);
         } else if OF_CONTROLLERS.contains(&key) && has_only(section, "broker") {
-            if has_controller {
+            if has_controller && key != IN_SYNC {
                 reading.misplaced(node, "on a broker; the value of the controllers counts");
             }
             reading.harmless(node);
@@ -231,7 +251,7 @@ fn voters(servers: &[&Node], reading: &mut Reading) {
         else {
             continue;
         };
-        reading.count(VOTERS, list, list.items().len());
+        reading.count_voters(list, &list.items());
         if list.items().len() == 1 && list.key != "controller.quorum.voters" && !list.is_open() {
             reading.report(format!(
                 "`{}` has one address, which is one voter unless you give server_file.voters.",

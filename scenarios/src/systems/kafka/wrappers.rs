@@ -171,7 +171,9 @@ fn strimzi(manifests: &[&Node], reading: &mut Reading, all: &mut Vec<(Role, Node
         match manifest.text_at("kind") {
             "Kafka" => {
                 count_brokers(manifest.at("spec.kafka.replicas").as_slice(), reading);
-                reading.file.racks |= manifest.at("spec.kafka.rack").is_some();
+                if let Some(rack) = manifest.at("spec.kafka.rack") {
+                    reading.take_racks(rack, rack.text_at("topologyKey").ends_with("zone"));
+                }
                 if let Some(ensemble) = manifest.at("spec.zookeeper.replicas") {
                     config.push(ensemble.with("zookeeper.connect", ""));
                     reading.sum(VOTERS, std::slice::from_ref(ensemble));

@@ -90,7 +90,9 @@ pub(super) fn read(documents: &[Node], reading: &mut Reading) {
         ("synchronous_commit", "synchronouscommit"),
     ];
     reading.ask_about_strays(documents, &strays);
-    settle_mode(reading);
+    let mut all = sections.iter().flat_map(|section| section.walk());
+    let may_be_primary = all.any(|it| it.is("standby_cluster standby") && it.is_conditional);
+    settle_mode(may_be_primary, reading);
 }
 
 /// Counts the containers that variables make members of a cluster, and returns whether there are any. No variable sets
@@ -170,6 +172,12 @@ fn dynamic(section: &Node, reading: &mut Reading) {
                         .any(|it| it.is("host port restore_command") && !it.text.is_empty()) =>
             {
                 reading.lacks("standby_cluster");
+                if node.is_conditional {
+                    let place = reading.place(node);
+                    reading.report(format!(
+                        "{place}: the template has `standby_cluster` only under a condition; give the rendered file."
+                    ));
+                }
             }
             ("tags", _) => {
                 reading.misplaced(node, "here; it belongs at the top of a member's file");
@@ -287,7 +295,7 @@ fn lock(file: &Node, reading: &mut Reading) {
         if let Some(hosts) = hosts
             .filter(|it| members.len() > 1 && it.children.iter().all(|host| !host.is_conditional))
         {
-            reading.count(VOTERS, hosts, members.len());
+            reading.count_voters(hosts, &members);
             if store.is("etcd etcd3") {
                 reading.count("etcd3.hosts", hosts, members.len());
             }
@@ -344,9 +352,11 @@ fn crunchy(spec: &Node, reading: &mut Reading) {
     }
 }
 
-/// Whether the cluster is synchronous depends on several keys.
-fn settle_mode(reading: &mut Reading) {
-    let is_standby = reading.file.not_modelled.iter().any(|key| key == "standby_cluster");
+/// Whether the cluster is synchronous depends on several keys. One that a template makes a standby only under a condition
+/// `may_be_primary`, and keeps its mode.
+fn settle_mode(may_be_primary: bool, reading: &mut Reading) {
+    let is_standby =
+        !may_be_primary && reading.file.not_modelled.iter().any(|key| key == "standby_cluster");
     let has_none = reading.value(STANDBYS) == Some("0") && reading.value(STRICT) != Some("true");
     if (is_standby || has_none)
         && reading.value(MODE).is_some_and(|mode| mode != "false")

@@ -53,7 +53,7 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(crate) grace: Option<Duration>,
-    /// Whether `deploy` stops each node, and does not cut its power.
+    /// Whether `deploy` stops each node, and does not cut its power; by default if some node executes a program.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(crate) deploy_stops: Option<bool>,
@@ -113,6 +113,11 @@ impl Config {
     /// The usual one of a machine that no kernel has set up.
     pub(crate) fn of_programs() -> Self {
         Self { tearing: Some(Tearing::Sectors), ..Self::default() }
+    }
+
+    /// A closure gets no signal, so it cannot be stopped.
+    pub(crate) fn deploy_stops(&self) -> bool {
+        self.deploy_stops.or(self.programs) == Some(true)
     }
 
     pub(crate) const fn has_calm_phase(&self) -> bool {

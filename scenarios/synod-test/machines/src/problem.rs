@@ -209,6 +209,7 @@ pub(crate) const MEASURED: &[Described] = &[
     Described::USUAL_LATENCY,
     Described::LOST_WRITES,
     Described::LOST_SPAN,
+    Described::OUTAGE_SHARE,
 ];
 
 impl Gauge<Asked, Note> for Tested {

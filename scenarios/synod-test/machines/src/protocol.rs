@@ -352,6 +352,11 @@ impl Protocol for Hosted {
         }))
     }
 
+    /// Nothing tells which keys share a shard, so each key has an outage of its own.
+    fn replica_group(_: &Config, _: Cluster, asked: &Asked) -> Option<u32> {
+        System::current().cluster.as_ref()?.first_key(*asked)
+    }
+
     fn returns_disk_errors(config: &Config) -> bool {
         !config.is_of_old_case()
     }
@@ -359,7 +364,7 @@ impl Protocol for Hosted {
     fn describe(config: &Config, _: &Extras) -> Description<Self> {
         let mut description = Description::default();
 
-        description.deploys_gracefully = config.deploy_stops == Some(true);
+        description.deploys_gracefully = config.deploy_stops();
 
         description
     }

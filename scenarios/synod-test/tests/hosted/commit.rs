@@ -100,7 +100,7 @@ fn an_answer_before_the_sync_is_found_kept_and_fixed() {
             test(Test::new().runs(0), Version::Faulty),
             &["`atomicity` is violated", "A kept case"],
         );
-        test(passing(), Version::Fixed).run();
+        crate::passes(test(passing(), Version::Fixed));
         return;
     }
 

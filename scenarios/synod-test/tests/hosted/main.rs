@@ -9,7 +9,7 @@ mod sockets;
 
 use std::path::{Path, PathBuf};
 
-use sampling::size;
+use sampling::{is_whole_range, size};
 use synod_test::Test;
 
 /// Where this test keeps its cases.
@@ -37,6 +37,14 @@ fn failing() -> Test {
 /// A search that is to pass. It has all its runs only in the whole range.
 fn passing() -> Test {
     fresh().runs(size(3, 40))
+}
+
+/// Runs such a search. Its few runs outside the whole range may miss a kind of fault.
+#[track_caller]
+fn passes(test: Test) {
+    if let Err(text) = test.try_run().map_err(|it| it.to_string()) {
+        assert!(!is_whole_range() && text.contains("never reached the code in"), "{text}");
+    }
 }
 
 #[track_caller]

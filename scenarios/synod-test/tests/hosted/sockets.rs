@@ -23,7 +23,7 @@ async fn echo(_: usize) -> TaskResult {
 
 #[test]
 fn bytes_arrive_once_and_in_order() {
-    passing()
+    let test = passing()
         .node("echo", echo)
         .clients(2, async |op| {
             record(1);
@@ -39,8 +39,8 @@ fn bytes_arrive_once_and_in_order() {
         })
         .faults("loss duplicate reorder delay partition pause")
         .set("requests=4")
-        .eventually("all return", |seen: &[i32]| seen.iter().sum::<i32>() == 0)
-        .run();
+        .eventually("all return", |seen: &[i32]| seen.iter().sum::<i32>() == 0);
+    crate::passes(test);
 }
 
 #[test]

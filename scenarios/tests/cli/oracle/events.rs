@@ -41,6 +41,8 @@ pub(super) struct Run {
     /// Whether each client is the agent at its node.
     pub(super) has_agents: bool,
     pub(super) has_controller: bool,
+    /// Whether it is of a service that begins undisturbed.
+    pub(super) has_start_up: bool,
     pub(super) steps: Vec<Step>,
     pub(super) operations: BTreeMap<String, Operation>,
 }
@@ -127,6 +129,7 @@ impl Run {
             timeout,
             is_remote: steps.iter().any(is_carried),
             has_controller: entry.name == "primary-backup",
+            has_start_up: entry.about.is_service && simulation.setup().network.loss.is_never(),
             has_agents: ["decision", "bargain", "estimate", "broadcast"].contains(&problem),
             steps,
             operations: BTreeMap::new(),

@@ -20,7 +20,7 @@ pub(super) fn metric(run: &Run, name: &str) -> Option<Measure> {
         }
         "unavailable_ms" => with_reads_and_writes_apart(run),
         "msgs_count" => Value(messages()),
-        "msgs_per_op_ratio" => quotient(messages(), latencies(run).0.len() as f64),
+        "msgs_per_op_ratio" => quotient(messages(), latencies(run, NEVER).0.len() as f64),
         "msgs_per_node_ratio" => Value(messages() / f64::from(run.nodes)),
         "node_msgs_per_s" => Value(messages() / f64::from(run.nodes) / (run.end / 1e3)),
         "failover_max_ms" => worst_failover(run),
@@ -44,15 +44,36 @@ pub(super) fn longest(times: Vec<(f64, bool)>) -> Measure {
     }
 }
 
-/// The sorted latencies of the answered operations, and the waits of those that are overdue. The requests of an
-/// agent that has crashed permanently do not count.
-fn latencies(run: &Run) -> (Vec<f64>, Vec<f64>) {
+/// A time before all others.
+const NEVER: f64 = f64::NEG_INFINITY;
+
+/// The last answer before any fault to a request that began while some client had none, unless most answers came by then.
+fn end_of_start_up(run: &Run) -> f64 {
+    let (mut first, mut answers) = (BTreeMap::new(), Vec::new());
+    for (name, operation) in run.operations.iter().filter(|(_, it)| !it.is_refused) {
+        let Some(at) = operation.answered else { continue };
+        let known: &mut f64 = first.entry(name.split('.').next()).or_insert(at);
+        *known = known.min(at);
+        answers.push((operation.asked, at));
+    }
+    let faults = ["crash", "pause", "partition"].into_iter().filter_map(|it| run.fault_at(it));
+    let calm_until = faults.fold(f64::INFINITY, f64::min);
+    let found = first.into_values().filter(|at| *at < calm_until).fold(NEVER, f64::max);
+    let begun = answers.iter().filter(|(asked, at)| *asked < found && *at < calm_until);
+    let end = begun.fold(NEVER, |end, (_, at)| end.max(*at));
+    let early = answers.iter().filter(|(_, at)| *at <= end).count();
+    if run.has_start_up && 2 * early <= answers.len() { end } else { NEVER }
+}
+
+/// The sorted latencies of the operations that were answered after a time, and the waits of those that are overdue.
+/// The requests of an agent that has crashed permanently do not count.
+fn latencies(run: &Run, after: f64) -> (Vec<f64>, Vec<f64>) {
     let (mut answered, mut overdue, survivors) = (Vec::new(), Vec::new(), run.survivors());
     for operation in run.operations.values().filter(|it| !it.is_refused) {
         let is_gone =
             run.has_agents && operation.node < run.nodes && !survivors.contains(&operation.node);
         match operation.answered {
-            Some(at) => answered.push(at - operation.asked),
+            Some(at) => answered.extend((at > after).then_some(at - operation.asked)),
             None if is_gone || operation.asked + run.timeout > run.end => {}
             None => overdue.push(run.end - operation.asked),
         }
@@ -62,7 +83,7 @@ fn latencies(run: &Run) -> (Vec<f64>, Vec<f64>) {
 }
 
 fn percentile(run: &Run, percent: usize, least: usize) -> Measure {
-    let (answered, overdue) = latencies(run);
+    let (answered, overdue) = latencies(run, end_of_start_up(run));
     let count = answered.len() + overdue.len();
     if count < least {
         return Measure::None;
@@ -74,7 +95,7 @@ fn percentile(run: &Run, percent: usize, least: usize) -> Measure {
 }
 
 fn mean_latency(run: &Run) -> Measure {
-    let (answered, overdue) = latencies(run);
+    let (answered, overdue) = latencies(run, end_of_start_up(run));
     let sum = answered.iter().chain(&overdue).sum();
     match quotient(sum, (answered.len() + overdue.len()) as f64) {
         Value(mean) if !overdue.is_empty() => Censored(mean),

@@ -68,10 +68,12 @@ impl Graph {
         later: &SortedSet<usize>,
     ) {
         if let Some(writer) = version {
-            self.link(writer, readers, Edge::WriteRead(key));
+            if self.level >= Isolation::ReadCommitted {
+                self.link(writer, readers, Edge::WriteRead(key));
+            }
             self.link(writer, later, Edge::WriteWrite(key));
         }
-        if self.level == Isolation::ReadCommitted {
+        if self.level <= Isolation::ReadCommitted {
             return;
         }
         let junction = self.junction();

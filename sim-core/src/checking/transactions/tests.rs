@@ -1,11 +1,14 @@
 //! Histories of transactions with known anomalies.
 
-use super::Isolation::{ReadCommitted, Serializable, SnapshotIsolation, StrictSerializable};
+use super::Isolation::{
+    ReadCommitted, ReadUncommitted, Serializable, SnapshotIsolation, StrictSerializable,
+};
 use super::*;
 use crate::values::rng::{Random as _, Stream, Streams};
 use crate::values::time::Time;
 
-const LEVELS: [Isolation; 4] = [ReadCommitted, SnapshotIsolation, Serializable, StrictSerializable];
+const LEVELS: [Isolation; 5] =
+    [ReadUncommitted, ReadCommitted, SnapshotIsolation, Serializable, StrictSerializable];
 const WRITES: [fn(u32, i64) -> Step; 2] = [Step::Append, Step::Write];
 
 fn done(from: u64, to: u64, call: Vec<Step>) -> Transaction {
@@ -19,6 +22,14 @@ fn each_level_forbids_the_anomalies_that_the_literature_names() {
     let (none, one) = (|key| Step::Read(key, vec![]), |key| Step::Read(key, vec![1]));
     for w in WRITES {
         for (name, weakest, steps) in [
+            (
+                "dirty write",
+                ReadUncommitted,
+                vec![
+                    vec![w(0, 1), Step::Read(1, vec![4]), w(1, 2)],
+                    vec![w(1, 4), one(0), w(0, 3)],
+                ],
+            ),
             ("intermediate read", ReadCommitted, vec![vec![w(0, 1), w(0, 2)], vec![one(0)]]),
             ("circular flow", ReadCommitted, vec![vec![w(0, 1), one(1)], vec![w(1, 1), one(0)]]),
             (
@@ -40,6 +51,29 @@ fn each_level_forbids_the_anomalies_that_the_literature_names() {
                 let expected = (level < weakest).then_some(true);
                 assert_eq!(check(&history, level, 1_000).ok(), expected, "{name} under {level:?}");
             }
+        }
+    }
+}
+
+#[test]
+fn a_read_of_its_own_appends_shows_the_place_of_a_transaction() {
+    use Step::{Append, Read};
+    for (weakest, steps) in [
+        (
+            ReadUncommitted,
+            [vec![Append(0, 1), Read(0, vec![1])], vec![Append(0, 2), Read(0, vec![2])]],
+        ),
+        (
+            ReadCommitted,
+            [
+                vec![Append(0, 1), Read(0, vec![1]), Read(1, vec![2])],
+                vec![Append(0, 2), Append(1, 2)],
+            ],
+        ),
+    ] {
+        let history = steps.map(|steps| done(0, 1, steps));
+        for level in LEVELS {
+            assert_eq!(check(&history, level, 1_000).is_ok(), level < weakest, "{level:?}");
         }
     }
 }
@@ -101,6 +135,10 @@ fn verdicts_are_those_of_trying_all_orders() {
                 _ => {}
             }
             history.push(transaction);
+        }
+        let holds = LEVELS.map(|level| check(&history, level, 100_000));
+        for pair in holds.windows(2) {
+            assert!(pair[0].is_ok() || pair[1] != Ok(true), "a weaker level fails: {history:?}");
         }
         for level in [Serializable, StrictSerializable] {
             let expected = has_order(&history, &states[0], level == StrictSerializable);

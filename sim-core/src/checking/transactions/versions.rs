@@ -1,6 +1,6 @@
 //! Who wrote and who read each version of a key, and the anomalies that single reads show.
 
-use super::{Anomaly, Step, Transaction};
+use super::{Anomaly, Isolation, Step, Transaction};
 use crate::checking::linearizability::CallOutcome;
 use crate::values::map::{SortedMap, SortedSet};
 use crate::values::order::Order as _;
@@ -17,12 +17,15 @@ pub(super) struct Key {
     /// The other committed writers, which come later.
     pub(super) later: SortedSet<usize>,
     pub(super) readers: SortedMap<Version, SortedSet<usize>>,
+    /// The transaction whose read has shown all of `ordered`.
+    witness: usize,
 }
 
 pub(super) struct Versions {
     pub(super) keys: SortedMap<u32, Key>,
 }
 
+const UNWRITTEN: &str = "a read found what nobody wrote";
 const INTERNAL: &str = "a transaction does not see its own steps in their order";
 const INTERMEDIATE: &str = "a read saw a part of the writes of a transaction, or some twice (G1b)";
 
@@ -40,7 +43,7 @@ pub(super) fn writers(history: &[Transaction]) -> SortedMap<(u32, i64), usize> {
 }
 
 impl Versions {
-    pub(super) fn of(history: &[Transaction]) -> Result<Self, Anomaly> {
+    pub(super) fn of(history: &[Transaction], level: Isolation) -> Result<Self, Anomaly> {
         let mut keys: SortedMap<u32, Key> = SortedMap::new();
         for step in history.iter().flat_map(|it| &it.call) {
             keys.entry(step.key()).or_default().is_register |= matches!(step, Step::Write(..));
@@ -58,10 +61,16 @@ impl Versions {
                     Some(_) if key.is_register => None,
                     _ => found.strip_suffix(&own[..]),
                 };
-                let of_others = of_others.ok_or_else(|| Anomaly::of(INTERNAL, &[reader]))?;
-                let seen = key.writers_of(*name, of_others, reader, history, &writers)?;
+                let seen = if level == Isolation::ReadUncommitted {
+                    let of_others = of_others.unwrap_or(found);
+                    dirty_writers(*name, of_others, reader, history, &writers)?
+                } else {
+                    let of_others = of_others.ok_or_else(|| Anomaly::of(INTERNAL, &[reader]))?;
+                    key.writers_of(*name, of_others, reader, history, &writers)?
+                };
                 committed.extend(&seen);
-                key.read(reader, seen)?;
+                let has_own = !key.is_register && !own.is_empty() && of_others.is_some();
+                key.read(reader, seen, has_own)?;
             }
         }
         for ((name, _), writer) in writers.iter().filter(|(_, it)| committed.contains(it)) {
@@ -83,6 +92,36 @@ impl Versions {
     }
 }
 
+/// The transactions whose writes a reader has found, whole or in part. Those that failed have no place in any order.
+fn dirty_writers(
+    name: u32,
+    found: &[i64],
+    reader: usize,
+    history: &[Transaction],
+    writers: &SortedMap<(u32, i64), usize>,
+) -> Result<Vec<usize>, Anomaly> {
+    let (mut seen, mut values, mut earlier) = (Vec::new(), SortedSet::new(), SortedSet::new());
+    for value in found {
+        let writer =
+            *writers.get(&(name, *value)).ok_or_else(|| Anomaly::of(UNWRITTEN, &[reader]))?;
+        if !values.insert(*value) {
+            return Err(Anomaly::of("a read found a value twice", &[reader]));
+        }
+        if history[writer].outcome == CallOutcome::Failed || seen.last() == Some(&writer) {
+            continue;
+        }
+        if !earlier.insert(writer) {
+            let between = *seen.last().expect("it has been seen before");
+            return Err(Anomaly::of(
+                "transactions overwrite each other (G0)",
+                &[writer, between, reader],
+            ));
+        }
+        seen.push(writer);
+    }
+    Ok(seen)
+}
+
 impl Key {
     /// The transactions whose writes make up what a reader found.
     fn writers_of(
@@ -97,8 +136,7 @@ impl Key {
         while let Some(value) = found.first() {
             let writer =
                 writers.get(&(name, *value)).filter(|_| !self.is_register || found.len() == 1);
-            let writer =
-                *writer.ok_or_else(|| Anomaly::of("a read found what nobody wrote", &[reader]))?;
+            let writer = *writer.ok_or_else(|| Anomaly::of(UNWRITTEN, &[reader]))?;
             let wrong = |what| Anomaly::of(what, &[writer, reader]);
             if writer == reader {
                 return Err(wrong(INTERNAL));
@@ -115,18 +153,16 @@ impl Key {
         Ok(seen)
     }
 
-    fn read(&mut self, reader: usize, seen: Vec<usize>) -> Result<(), Anomaly> {
-        if seen.iter().zip(&self.ordered).any(|(one, other)| one != other) {
-            let other =
-                self.readers[&self.ordered.last().copied()].first().copied().unwrap_or(reader);
-            return Err(Anomaly::of(
-                "of two reads of a list, neither begins with the other",
-                &[other, reader],
-            ));
-        }
+    /// A reader that `has_own` appends after those that it has `seen` is the next in the order of the list.
+    fn read(&mut self, reader: usize, mut seen: Vec<usize>, has_own: bool) -> Result<(), Anomaly> {
         self.readers.entry(seen.last().copied()).or_default().insert(reader);
+        seen.extend((has_own && seen.last() != Some(&reader)).then_some(reader));
+        if seen.iter().zip(&self.ordered).any(|(one, other)| one != other) {
+            let what = "of two reads of a list, neither begins with the other";
+            return Err(Anomaly::of(what, &[self.witness, reader]));
+        }
         if !self.is_register && seen.len() > self.ordered.len() {
-            self.ordered = seen;
+            (self.ordered, self.witness) = (seen, reader);
         }
         Ok(())
     }

@@ -16,10 +16,11 @@ vocabulary! {
         /// Star: all nodes reach the first node only, so the leader loses its quorum while one
         /// server still has one (the quorum-loss case of Ng, Haridi and Carbone, "Omni-Paxos",
         /// EuroSys 2023, §2).
-        Star "star" "all nodes reach one node only: quorum loss";
+        Star "star" "all nodes reach one follower only: quorum loss";
         /// Star without the leader: the leader is isolated, and only the node at the centre can win
-        /// an election (the constrained-election case of the same paper).
-        ConstrainedElection "constrained-election" "a star without the leader";
+        /// an election, but its log is stale (the constrained-election case of the same paper).
+        /// Only the link between these two is down until the leader has acknowledged another write.
+        ConstrainedElection "constrained-election" "a star without the leader, whose centre has first missed a write";
         /// Chain with the leader at its end: each node reaches its neighbours only (the chained
         /// case of the same paper).
         Chained "chained" "a chain with the leader at its end";

@@ -9,6 +9,9 @@ use crate::interface::call_time::CallTime;
 use crate::values::rng::{Draw, Random as _, Stream, Streams};
 use crate::values::time::{Duration, DurationRange, Time};
 
+/// The Python SDKs of OpenAI and Anthropic back off as usual if `Retry-After` asks for more: `_calculate_retry_timeout`.
+const LONGEST_OBEYED: Duration = Duration::from_secs(60);
+
 /// The branch of the load's random stream that belongs to pauses.
 const BRANCH: u64 = 0xbac0;
 
@@ -123,7 +126,7 @@ impl Traffic {
         }
 
         let is_refused = refusal.is_some();
-        let told = refusal.and_then(|it| it.retry_after);
+        let told = refusal.and_then(|it| it.retry_after).filter(|it| *it <= LONGEST_OBEYED);
         let pause = match told.filter(|_| self.providers.obeys_retry_after == Some(true)) {
             Some(pause) => pause,
             None if self.providers.apply() => self.backoff(call),

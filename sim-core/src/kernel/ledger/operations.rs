@@ -26,6 +26,14 @@ pub(super) struct Operations {
     calm: Option<usize>,
     /// From when on an outage counts; `None` during the start-up.
     pub(super) start_up_ends: Option<Time>,
+    /// Whether each client of a service has had an answer; `None` for other problems.
+    pub(super) has_answer: Option<Vec<bool>>,
+    /// When a client last had its first answer, before any fault.
+    last_greeting: Time,
+    /// When the last request that had begun by then was answered, before any fault.
+    last_early_answer: Time,
+    /// The answers up to that time.
+    of_start_up: usize,
     /// When the warm-up ends.
     pub(super) warm: Option<Time>,
     /// The requests that one operation stands for.
@@ -45,6 +53,10 @@ impl Default for Operations {
             last_answer: None,
             calm: None,
             start_up_ends: Some(Time::ZERO),
+            has_answer: None,
+            last_greeting: Time::ZERO,
+            last_early_answer: Time::ZERO,
+            of_start_up: 0,
             warm: None,
             batch: 1.0,
             offered: None,
@@ -89,6 +101,23 @@ impl Operations {
         }
     }
 
+    /// Notes whose operation was just settled as done. Until its first answer, a client waits for a leader, or looks for it.
+    pub(super) fn note_client(&mut self, now: Time, (client, started): (usize, Time)) {
+        let Some(all) = self.has_answer.as_mut().filter(|_| self.calm.is_none()) else { return };
+        if all.len() <= client {
+            all.resize(client + 1, false);
+        }
+        if !std::mem::replace(&mut all[client], true) {
+            self.last_greeting = now;
+        }
+        if started < self.last_greeting {
+            self.last_early_answer = now;
+        }
+        if now == self.last_early_answer {
+            self.of_start_up = self.latencies.len();
+        }
+    }
+
     /// The median latency before the first fault, as a scale for the gaps. Any later one may have been raised by a fault.
     pub(super) fn usual_latency(&self) -> Measure {
         let calm = &self.latencies[..self.calm.unwrap_or(self.latencies.len())];
@@ -121,7 +150,10 @@ impl Operations {
         }
         let cold = (self.latencies.len() - answered.len()) as u64;
         let total = answered.iter().fold(Duration::ZERO, |sum, (_, latency)| sum + *latency);
-        let mut waits = Waits { answered, total, cold, ..Waits::default() };
+        // Where most requests are first ones, these are what was to be measured.
+        let is_left_out = self.warm.is_none() && 2 * self.of_start_up <= answered.len();
+        let of_start_up = if is_left_out { self.of_start_up } else { 0 };
+        let mut waits = Waits { answered, of_start_up, total, cold, ..Waits::default() };
         for (started, wait) in open {
             waits.late.asked += late(started);
             waits.unanswered.extend(self.is_undisturbed().then_some(started));
@@ -240,7 +272,9 @@ pub(crate) fn median([answered, lost]: [Vec<Duration>; 2]) -> Measure {
 pub(super) struct Waits<'a> {
     /// The start and latency of those that were answered as done.
     pub(super) answered: Cow<'a, [(Time, Duration)]>,
-    /// The sum of these.
+    /// So many of the first ones are part of the start-up, and of no figure of latency.
+    of_start_up: usize,
+    /// The sum of all.
     total: Duration,
     /// How many still wait.
     pub(super) pending: u64,
@@ -267,13 +301,13 @@ struct Late {
 impl Waits<'_> {
     /// The mean latency; a lower bound, if some were lost.
     pub(super) fn mean(&self) -> Measure {
-        let answered = self.answered.len();
+        let (early, steady) = self.answered.split_at(self.of_start_up);
+        let total = early.iter().fold(self.total, |sum, (_, it)| sum.saturating_sub(*it));
+        let answered = steady.len();
         match (answered + self.lost, self.lost) {
             (0, _) => Measure::None,
-            (_, 0) => Measure::Value(self.total.as_millis_f64() / answered as f64),
-            (all, _) => {
-                Measure::Censored((self.total + self.lost_total).as_millis_f64() / all as f64)
-            }
+            (_, 0) => Measure::Value(total.as_millis_f64() / answered as f64),
+            (all, _) => Measure::Censored((total + self.lost_total).as_millis_f64() / all as f64),
         }
     }
 
@@ -292,12 +326,13 @@ impl Waits<'_> {
     /// Nearest rank among the answered and the lost, who are slower than all answered. What the
     /// sample cannot support is not given.
     fn rank(&self, percent: usize, least: usize) -> Measure {
-        let all = self.answered.len() + self.lost;
+        let steady = &self.answered[self.of_start_up..];
+        let all = steady.len() + self.lost;
         let rank = (all * percent).div_ceil(100);
         if all < least {
             return Measure::None;
         }
-        match nth_shortest(&self.answered, rank.wrapping_sub(1)) {
+        match nth_shortest(steady, rank.wrapping_sub(1)) {
             Some(latency) => Measure::Value(latency.as_millis_f64()),
             None => Measure::Censored(self.longest.as_millis_f64()),
         }

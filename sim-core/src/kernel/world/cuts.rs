@@ -3,7 +3,16 @@
 use super::World;
 use crate::environment::fault::Shape;
 use crate::kernel::network::{Cut, Parts};
-use crate::values::id::{NodeId, NodeSet};
+use crate::values::id::{NodeId, NodeSet, OpId};
+use crate::values::time::Time;
+
+/// A shape that has cut only its first link.
+#[derive(Clone)]
+pub(super) struct PendingShape {
+    active: usize,
+    since: Time,
+    reach: Vec<NodeSet>,
+}
 
 impl World<'_> {
     /// Whether a leader that only these nodes hear is not lost to the others.
@@ -39,6 +48,34 @@ impl World<'_> {
         let peers = |(node, set)| format!("{}: {set:?}", NodeId(node));
         let sides: Vec<_> = (0..).zip(&reach).map(peers).collect();
         self.label(active, format!("{} {}", shape.name(), sides.join(" ")));
+        let (Shape::ConstrainedElection, [leader, centre, ..], true) =
+            (shape, places, self.facts.is_service)
+        else {
+            return self.cut_to(active, reach);
+        };
+
+        // The centre must miss a write before it becomes the only node that can win.
+        let mut all = vec![NodeSet::from_iter(places.iter().copied()); places.len()];
+        all[leader.index()].remove(*centre);
+        all[centre.index()].remove(*leader);
+        self.cut_to(active, all);
+        self.pending_shape = Some(Box::new(PendingShape { active, since: self.now, reach }));
+    }
+
+    /// Completes a constrained election, if this operation is a write that its centre has missed.
+    #[inline]
+    pub(super) fn complete_shape(&mut self, op: OpId, asked: Time) {
+        let is_missed = |shape: &mut Box<PendingShape>| {
+            asked >= shape.since && self.protocol.application().request_payloads(op) > 0
+        };
+        if let Some(shape) = self.pending_shape.take_if(is_missed)
+            && self.network.mend(shape.active)
+        {
+            self.cut_to(shape.active, shape.reach);
+        }
+    }
+
+    fn cut_to(&mut self, active: usize, reach: Vec<NodeSet>) {
         if let Some(leader) = self.ledger.leader()
             && !self.can_lead(&reach[leader.index()])
         {

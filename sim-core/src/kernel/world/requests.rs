@@ -260,9 +260,10 @@ impl World<'_> {
         }
         if done {
             self.note_acknowledgement(op);
+            self.complete_shape(op, asked);
         }
         let start = self.clients.measured_start(op.sequence as usize, asked);
-        self.ledger.settled(self.now, start, answer);
+        self.ledger.settled(self.now, (op.client, start), answer);
         self.continue_loop(op.client, Some(answer));
     }
 

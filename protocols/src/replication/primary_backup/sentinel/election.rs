@@ -81,6 +81,11 @@ impl Sentinel {
         ctx: &mut Context<'_>,
     ) {
         let is_watched = primary == self.watched;
+        // It acts as if it had stood for election a moment before the question came.
+        if is_watched && epoch == Some(1) && ctx.config().split_vote == Some(true) {
+            self.cast_vote(1, ctx.me(), ctx);
+            self.note_attempt(ctx);
+        }
         let vote = epoch.filter(|_| is_watched).and_then(|epoch| self.cast_vote(epoch, from, ctx));
         let is_down = is_watched && self.tilted.is_none() && self.primary().is_down;
         ctx.send(from, Message::ToSentinel(ToSentinel::Opinion(is_down, vote)));

@@ -8,6 +8,7 @@ use super::grid::{Column, Grid, Row, TIME, are_close, in_unit, share};
 use super::measures::{CORRECT, SPLIT, UNDECIDED, WRONG};
 use super::search::least_right;
 use crate::base::numbers::{and, capitalised};
+use crate::base::status::Status;
 use crate::output::outcome::Mark;
 use crate::study::figure::{Figure, RUNS_TO_RANK};
 
@@ -20,7 +21,34 @@ pub(super) fn of(grid: &Grid<'_>) -> Vec<(Mark, String)> {
         Job::Decision => [of_decision(grid), Vec::from_iter(of_byzantine_agreement(grid))].concat(),
         Job::SharedState => of_shared_state(grid),
     };
-    sentences.into_iter().map(|sentence| (Mark::Figures, sentence)).collect()
+    let mut marked = Vec::from_iter(sentences.into_iter().map(|it| (Mark::Figures, it)));
+    if !status(grid).passes() {
+        marked[0].0 = Mark::Fail;
+    }
+    marked
+}
+
+/// Synod has chosen the designs, so one that works is enough. None may violate a guarantee within its fault model.
+pub(super) fn status(grid: &Grid<'_>) -> Status {
+    let has_answer = match grid.lineup.job {
+        Job::Decision => cheapest(grid, &candidates(grid), &grid.conditions[..1]).is_some(),
+        Job::SharedState => grid.rows.iter().any(keeps_updates),
+    };
+    let of_runs = grid.status();
+    if has_answer || !of_runs.passes() { of_runs } else { Status::Missed }
+}
+
+/// The designs for a decision, from the cheapest on. Without a truth there is no best agent, and it would depend on the
+/// seats whether one speaks for the team.
+fn candidates<'a, 'b>(grid: &'a Grid<'b>) -> Vec<&'a Row<'b>> {
+    let mut rows = by_cost(grid);
+    rows.retain(|row| grid.lineup.has_truth() || row.coordinator.work != Work::OneAnswer);
+    rows
+}
+
+/// Whether a design keeps every update of every agent while there is no fault.
+fn keeps_updates(row: &Row<'_>) -> bool {
+    number(row.cells[0].share(CORRECT)) == 1.0 && row.cells[0].starved == 0.0
 }
 
 fn lack_of_evidence(grid: &Grid<'_>) -> Option<(Mark, String)> {
@@ -109,7 +137,10 @@ fn works(grid: &Grid<'_>, cell: &Cell<'_>) -> bool {
 fn survives(grid: &Grid<'_>, row: &Row<'_>, condition: Condition) -> bool {
     let place = grid.conditions.iter().position(|it| *it == condition);
     let Some(cell) = place.map(|place| &row.cells[place]) else { return true };
-    let keeps_enough = number(cell.share(CORRECT))
+    // A share that may be that of a guess is no evidence.
+    let right = cell.share(CORRECT);
+    let least = right.interval().filter(|_| grid.lineup.has_truth()).map(|[low, _]| low);
+    let keeps_enough = least.unwrap_or(number(right))
         >= least_right(grid.lineup, number(row.cells[0].share(CORRECT)));
     works(grid, cell) && keeps_enough && number(cell.peak(SPLIT).2) == 0.0
 }
@@ -133,10 +164,8 @@ fn cheapest<'a, 'b>(
 }
 
 fn of_decision(grid: &Grid<'_>) -> Vec<String> {
-    let (columns, succeeds, mut rows) = (grid.columns(), success(grid), by_cost(grid));
-    // Without a truth there is no best agent, and it would depend on the seats whether one speaks for the team.
+    let (columns, succeeds, rows) = (grid.columns(), success(grid), candidates(grid));
     let has_truth = grid.lineup.has_truth();
-    rows.retain(|row| has_truth || row.coordinator.work != Work::OneAnswer);
     let results = |row: &Row<'_>| {
         let all = shares(row, CORRECT, columns.iter()).unwrap_or_default();
         format!("{}. It {succeeds} in {all}", priced(grid, row))
@@ -256,11 +285,7 @@ fn of_shared_state(grid: &Grid<'_>) -> Vec<String> {
     let (columns, mut sentences) = (grid.columns(), Vec::new());
     for (work, lead) in leads {
         let mut rows = by_cost(grid);
-        rows.retain(|row| {
-            row.coordinator.work == work
-                && number(row.cells[0].share(CORRECT)) == 1.0
-                && row.cells[0].starved == 0.0
-        });
+        rows.retain(|row| row.coordinator.work == work && keeps_updates(row));
         let Some(cheapest) = rows.first().map(|row| row.cells[0].cost) else {
             sentences.push(format!("{lead}: none, since each loses updates or shuts agents out"));
             continue;

@@ -30,7 +30,7 @@ const LEAST_GAIN: f64 = 0.0025;
 /// stay better than a guess.
 pub(super) fn least_right(lineup: &Lineup, usual: f64) -> f64 {
     let guess = 1.0 / lineup.options as f64;
-    if lineup.has_truth() && usual > guess { guess.max(usual / 2.0) } else { usual / 2.0 }
+    if lineup.has_truth() { guess.max(usual / 2.0) } else { usual / 2.0 }
 }
 
 /// What a design survives, each including the one before.

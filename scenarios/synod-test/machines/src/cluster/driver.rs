@@ -266,7 +266,8 @@ impl Driver {
             (Purpose::Setup, Err(_)) => ctx.set_timer(Timer::Setup, calm_interval()),
             (Purpose::LastRound, Ok(())) => self.advance(place, &mut answer, &mut meaning, ctx),
             (Purpose::LastRound, Err(error)) => self.repeat(error, ctx),
-            (Purpose::Load, _) => {}
+            (Purpose::Load, Ok(())) => self.note_backlog(ctx),
+            (Purpose::Load, Err(_)) => {}
         }
 
         let now = ctx.elapsed();
@@ -327,6 +328,16 @@ impl Driver {
             request,
             host: task.host,
         });
+    }
+
+    /// The last round waits behind what is left of the load. While that is served, the program owes nothing.
+    fn note_backlog(&mut self, ctx: &mut Context<'_, Hosted>) {
+        let is_behind = self.waiting.iter().any(|it| it.purpose == Purpose::LastRound);
+        if let Some(round) = self.last_round.as_mut().filter(|_| is_behind) {
+            round.since = ctx.elapsed();
+            let why = "the last round waits for the rest of the load; lower `rate`".to_owned();
+            Duty::Finish.owe(ctx.me(), round.since, why, ctx);
+        }
     }
 
     /// Handles a failure in the last round.

@@ -5,9 +5,10 @@ use std::fmt;
 
 use serde_json::{Map, Value as Json, json};
 
+use super::Cluster;
 use super::keys::{Client, Workload};
 use crate::Op;
-use crate::problem::Access;
+use crate::problem::{Access, Asked};
 
 const USUAL_KEYS: u32 = 5;
 
@@ -49,6 +50,19 @@ pub(super) enum Answer {
     Fail(String),
     /// It may have had one, or may still get one.
     Info(String),
+}
+
+impl Cluster {
+    /// The key with which a request of the load begins, if its workload has several.
+    pub(crate) fn first_key(&self, asked: Asked) -> Option<u32> {
+        let client = self.keys.client.as_ref().filter(|client| client.key_count() > 1)?;
+        // The key depends only on the seed.
+        match client.draw(&Op::new(0, 0, 1, asked), false) {
+            Request::Read(key) | Request::Write(key, _) | Request::Swap(key, ..) => Some(key),
+            Request::Transaction(steps) => Some(steps.first()?.0),
+            _ => None,
+        }
+    }
 }
 
 impl Client {

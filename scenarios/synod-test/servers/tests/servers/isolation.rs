@@ -189,7 +189,11 @@ fn memory_threads_and_descriptors_do_not_grow_with_the_runs() {
     let count = |folder| fs::read_dir(folder).unwrap().count();
     let after = |searches| {
         for _ in 0..searches {
-            fresh(test_of(store())).faults("crash kill").set("requests=2").runs(size(2, 10)).run();
+            fresh(test_of(store()))
+                .faults(size("crash", "crash kill"))
+                .set("requests=2")
+                .runs(size(2, 10))
+                .run();
         }
         wait_until(|| count("/proc/self/task") <= 2);
         let pages: usize = fs::read_to_string("/proc/self/statm")

@@ -77,13 +77,13 @@ fn shared_memory_outlasts_a_kill_but_no_power_failure() {
 }
 
 #[test]
-fn deploy_cuts_the_power_unless_the_test_asks_for_a_stop() {
+fn deploy_stops_a_program_unless_the_test_asks_for_a_power_cut() {
     let test = || {
         let server = shell("trap 'echo asked; exit' TERM; echo boot; sleep 50 & wait");
         Test::new().program("only", server).faults("deploy=n0 at=1s down=100ms").runs(1)
     };
-    assert!(!output(test()).contains(&"asked".to_owned()));
-    assert_eq!(output(test().set("deploy_stops=true"))[..3], ["boot", "asked", "boot"]);
+    assert_eq!(output(test())[..3], ["boot", "asked", "boot"]);
+    assert!(!output(test().set("deploy_stops=false")).contains(&"asked".to_owned()));
 }
 
 #[test]

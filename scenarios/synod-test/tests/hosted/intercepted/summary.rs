@@ -34,17 +34,12 @@ fn it_counts_the_operations_of_each_run_once() {
 }
 
 #[test]
-fn a_named_fault_without_an_effect_is_a_warning() {
-    let test = fresh()
-        .nodes(1, echo)
-        .clients(1, dial)
-        .without_recovery()
-        .faults("partition=n0 at=1s for=2s disk-full=n0 at=0s for=1s");
-    let passed = test.runs(2).try_run().unwrap();
-    assert_eq!(
-        passed.warnings,
-        ["`disk-full` never reached the code in 2 runs, so it was not tested"]
-    );
+fn a_named_fault_without_an_effect_is_no_pass() {
+    let test = |faults| fresh().nodes(1, echo).clients(1, dial).without_recovery().faults(faults);
+    let idle = test("partition=n0 at=1s for=2s disk-full=n0 at=0s for=1s");
+    crate::fails(idle.runs(2), &["`disk-full` never reached the code in 2 runs"]);
+
+    let passed = test("partition=n0 at=1s for=2s").runs(2).try_run().unwrap();
     assert!(
         passed.failed > 0
             && passed.to_string().contains("the code: partition 2; in no run: crash, kill"),

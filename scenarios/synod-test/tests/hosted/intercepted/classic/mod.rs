@@ -21,7 +21,7 @@ enum Version {
 #[track_caller]
 fn pair(invariant: &str, program: impl Fn(Test, Version) -> Test) {
     violates(invariant, program(crate::unshrunk(), Buggy));
-    program(crate::passing(), Fixed).run();
+    crate::passes(program(crate::passing(), Fixed));
 }
 
 #[track_caller]
