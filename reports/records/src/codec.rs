@@ -110,7 +110,7 @@ pub fn decode(word: &str, setup: &Setup, gauges: &'static [Metric]) -> Option<Ou
         let fault = usize::try_from(from.number()?).ok()?;
         let at = from.time()?;
         let has_ended = from.flag()?;
-        let ended = Some(from.time()?).filter(|_| has_ended);
+        let ended = has_ended.then_some(from.time()?);
         Some(FaultEvent { fault, at, ended, label: String::new(), changed: from.number()? })
     })?;
     let marks = from.list(|from| Some((interned(&from.text()?), from.number()?)))?;

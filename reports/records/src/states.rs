@@ -40,7 +40,12 @@ pub fn fields(state: &str) -> Vec<(&str, &str)> {
 /// Two values around their first difference.
 pub fn differing(before: &str, after: &str) -> (String, String) {
     const BLOCK: usize = 256;
-    let blocks = before.as_bytes().chunks_exact(BLOCK).zip(after.as_bytes().chunks_exact(BLOCK));
+    let blocks = before
+        .as_bytes()
+        .as_chunks::<BLOCK>()
+        .0
+        .iter()
+        .zip(after.as_bytes().as_chunks::<BLOCK>().0);
     let skipped = before.floor_char_boundary(
         BLOCK * blocks.take_while(|(one, other)| one == other).count().saturating_sub(1),
     );

@@ -30,7 +30,7 @@ fn separator(file: &mut File) -> io::Result<u8> {
     file.rewind()?;
     let first = start.split(|byte| *byte == b'\n').next().unwrap_or_default();
     let count = |separator: &u8| first.iter().filter(|byte| *byte == separator).count();
-    Ok([b'\t', b';', b','].into_iter().max_by_key(count).unwrap_or(b','))
+    Ok((*b"\t;,").into_iter().max_by_key(count).unwrap_or(b','))
 }
 
 /// So many rows are read at a time, so that a long table takes little more memory than what is made of it.

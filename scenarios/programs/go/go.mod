@@ -1,3 +1,3 @@
 module nodes
 
-go 1.19
+go 1.27

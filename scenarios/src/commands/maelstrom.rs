@@ -134,7 +134,7 @@ fn written_out(test: &Test, command: &[String], is_virtual: bool) -> Vec<String>
 /// Builds a Go program; the exit code is that of the compiler.
 pub(crate) fn build_go(arguments: &[OsString]) -> Result<u8, Error> {
     let refuse = |message: String| {
-        Error::usage(message, "install Go 1.19 or later and Python 3, and put both on PATH")
+        Error::usage(message, "install Go 1.27 and Python 3, and put both on PATH")
     };
     let found = std::process::Command::new("go").arg("version").output();
     found.map_err(|error| refuse(format!("cannot start `go`: {error}")))?;

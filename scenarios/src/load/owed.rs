@@ -52,10 +52,10 @@ fn of(point: &Point, claims: &[&Claim]) -> Owed {
             Claim::Metric { metric, .. } => names.push(metric.name),
             Claim::Sound { waived: own } => waived = Some(own.clone()),
             Claim::Verdict { verdict: Verdict::Pass, share: Share::All } => {
-                waived = Some(Vec::new())
+                waived = Some(Vec::new());
             }
             Claim::Verdict { verdict, share: Share::Between(_, Some(0.0)) } => {
-                excluded.push(*verdict)
+                excluded.push(*verdict);
             }
             _ => {}
         }

@@ -30,7 +30,7 @@ use crate::base::values::section;
 pub use crate::base::values::{argument, at, inline, plain, read, settings, text};
 use crate::load::data::DRAWN;
 pub use crate::load::defaults::DEFAULTS;
-use crate::load::defaults::{Change, Defaults, are_earlier, is_earlier};
+use crate::load::defaults::{Change, Defaults, are_earlier, is_earlier, schemas};
 use crate::load::derived::{Assumed, DEFAULT, Derived};
 use crate::load::draft::Draft;
 use crate::load::draft::point::{Context, prepare};
@@ -179,7 +179,7 @@ impl Point {
     /// Among how many nodes a client may find only one that serves: standbys reject their requests.
     pub(crate) fn nodes_per_server(&self) -> u64 {
         let has_standbys =
-            self.simulation.programs().is_some() && self.get(key::ALL_SERVE) != Some(true);
+            schemas(self.entry).contains_key("all_serve") && self.get(key::ALL_SERVE) != Some(true);
         if has_standbys { self.simulation.setup().nodes.into() } else { 1 }
     }
 

@@ -101,7 +101,9 @@ fn place(sources: &mut Sources, source: usize, (line, value): (usize, &str)) -> 
 /// Returns the reading, and the number of each file among the sources.
 fn read(packed: &str, sources: &mut Sources) -> Result<(Reading, Vec<usize>), Vec<Diagnostic>> {
     let (mut names, mut numbers, mut all) = (Vec::new(), Vec::new(), Vec::new());
-    for (file, pair) in Vec::from_iter(packed.split(SEPARATOR)).chunks_exact(2).enumerate() {
+    for (file, pair) in
+        Vec::from_iter(packed.split(SEPARATOR)).as_chunks::<2>().0.iter().enumerate()
+    {
         names.push(pair[0].to_owned());
         numbers.push(sources.add(pair[0], pair[1]));
         all.extend(documents(file, pair[0], pair[1]).map_err(|(line, reason)| {

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use rayon::prelude::*;
 use records::aggregate::Aggregate;
-use sim_core::outcome::Outcome;
+use sim_core::outcome::{Outcome, Verdict};
 
 use super::aggregates;
 use crate::base::key;
@@ -21,6 +21,9 @@ const MOST_RUNS: u64 = 2_000;
 
 /// The seeds of a case where there is no limit. A lost quorum or an exposed write follows from the roles, and not from chance.
 const SEEDS_WITHOUT_LIMIT: u64 = 3;
+
+/// A case ends if all of so many first runs stall.
+const FIRST_SEEDS: usize = 2;
 
 /// The cases of each point, on the threads of the current pool. None are run once `stopped` is set.
 pub(crate) fn run(plan: &Plan, runs: &[Aggregate], stopped: &AtomicBool) -> Vec<Vec<Tried>> {
@@ -88,12 +91,17 @@ fn add_runs(
         (aggregate.clone(), Vec::from_iter((0..seeds).map(|at| plan.seeds.get(at))));
     let run = |seed: &u64| plan.verify.guarded(point.simulation.as_ref(), *seed);
     // An outcome has the requests of its run, so only a few are kept at once.
-    for part in seeds.chunks(64) {
+    let (first, others) = seeds.split_at(seeds.len().min(FIRST_SEEDS));
+    for part in [first].into_iter().chain(others.chunks(64)) {
         if stopped.load(Ordering::Relaxed) {
             *aggregate = empty;
             return;
         }
         let outcomes: Vec<Outcome> = part.par_iter().with_max_len(1).map(run).collect();
         outcomes.iter().for_each(|outcome| aggregate.add(outcome, point.simulation.setup()));
+        // Runs that stall are the slowest, and more of them would say the same.
+        if aggregate.count(Verdict::Stalled) == aggregate.runs {
+            return;
+        }
     }
 }

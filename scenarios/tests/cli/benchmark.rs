@@ -193,9 +193,9 @@ fn the_start_counts_in_no_steady_metric() {
     let desk = Desk::new("warm-up");
     let line = "nodes=4 latency=100ms sync=0ms rate=200/s arrivals=even workload.until=6s";
     near(metrics(&desk, &format!("hotstuff {line}"), [STEADY])[0], 200.0);
-    // The first requests are redirected, which takes a third round trip.
+    // The first requests are redirected, which takes a third round trip. They are part of the start-up.
     let names = ["decide_max_ms", "ops_count"];
-    near(metrics(&desk, &format!("raft {line}"), names)[0], 600.0);
+    near(metrics(&desk, &format!("raft {line}"), names)[0], 400.0);
     let [longest, count] = metrics(&desk, &format!("raft {line} warm_up=1s"), names);
     near(longest, 400.0);
     assert_eq!(count, 800.0);

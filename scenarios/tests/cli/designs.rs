@@ -27,7 +27,7 @@ fn words(team: Team<'_>) -> String {
 }
 
 fn compare(desk: &Desk, words: &str) -> Json {
-    let line = format!("compare decision {words} --format json");
+    let line = format!("compare decision {words} --format json --no-fail");
     serde_json::from_str(&desk.synod(&Vec::from_iter(line.split(' '))).exits(0).out).unwrap()
 }
 

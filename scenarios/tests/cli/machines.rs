@@ -407,8 +407,7 @@ commands.write = ["/bin/sh", "key.sh", "{{key}}", "echo {{value}} >{{key}}"]
 commands.read = ["/bin/sh", "key.sh", "{{key}}", "cat {{key}} || :"]
 "#;
     let desk = desk_with("machines-worst-key", text);
-    let away =
-        "read up _ </proc/uptime\ncase $1.$up in k0.1?.*) exit 1;; esac\neval \"$2\" 2>/dev/null\n";
+    let away = "read up _ </proc/uptime\ncase $1.$up in k0.8641?.*) exit 1;; esac\neval \"$2\" 2>/dev/null\n";
     desk.put("key.sh", away);
     let line = "cluster.toml kill=db at=10s for=10s rate=10/s workload.until=25s seeds=1";
     let said = desk.says(&format!("{line} rto<5s --no-figures --verify=0%"), 12, "max rto < 5 s");

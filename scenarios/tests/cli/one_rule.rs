@@ -87,11 +87,7 @@ fn what_was_not_checked_is_undecided() {
         ("raft gst=never seeds=2 --no-figures", 20, "unsafe=never asks only for safety"),
         ("raft crash=3 gst=never unsafe=never seeds=2 --no-figures", 0, "PASS"),
         ("raft crash=n1 at=1s pause=n1 at=2s for=1s seeds=2 --no-figures", 20, "had no effect"),
-        (
-            "server rate=2000/s seeds=1 --no-figures",
-            20,
-            "verloaded",
-        ),
+        ("server rate=2000/s seeds=1 --no-figures", 20, "verloaded"),
     ]);
     desk("profile").says("test raft rto<60s --profile ci", 3, "has no profiles");
 }

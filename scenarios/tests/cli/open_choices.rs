@@ -143,7 +143,7 @@ fn a_primary_that_is_cut_off_may_have_clients() {
 
 #[test]
 fn voters_may_stand_on_the_nodes() {
-    let words = "patroni crash=[n0,n1] client=polling rto<60s rpo<1h seeds=1";
+    let words = "patroni crash=[n0,n1] think=500ms rto<100s rpo<1h seeds=1";
     sweep(words, 11, "with voters=beside-nodes");
     sweep(&format!("{words} voters=apart"), 0, "Limit met");
 }

@@ -18,6 +18,8 @@ const WITHOUT_WAY_BACK: &[&str] = &[
     "baf7b124 03-extends",
     "baf7b124 04-store",
     "baf7b124 06-liar",
+    // Its protocols had one length of their runs.
+    "baf7b124 07-only-a-name",
     "c5f4bfb 01-epaxos-regions",
     "c5f4bfb 03-viewstamped-wipe",
     "c5f4bfb 04-tolerates",
@@ -29,7 +31,7 @@ const WITHOUT_WAY_BACK: &[&str] = &[
 /// Whether a column is one of those that the page lists as corrected under all rules.
 fn is_corrected(column: &str) -> bool {
     column.starts_with("unavailable_")
-        || ["decide_mean_ms", "decide_p50_ms", "decide_p99_ms"].contains(&column)
+        || ["decide_mean_ms", "decide_p50_ms", "decide_p99_ms", "decide_max_ms"].contains(&column)
         || column.starts_with("outage_") && !["outage_ms", "outage_censored"].contains(&column)
 }
 

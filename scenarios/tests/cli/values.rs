@@ -97,16 +97,15 @@ fn what_strikes_nothing_is_said_to_have_changed_nothing() {
 }
 
 #[test]
-fn what_of_a_profile_strikes_nothing_is_said_once_where_the_profile_is_written() {
+fn the_entries_of_a_profile_count_as_one_fault() {
     let desk = Desk::new("idle_profile").verbatim();
-    with(&desk, "[[fault]]\nat = \"1ms\"\nkind = \"heal\"\n\n[[fault]]\nprofile = \"chaos\"");
-    let out = desk.verbose(&["sweep", "vote.toml", "--seeds", "0..3", "--no-figures"]).out;
-    let details = out.lines().skip_while(|line| !line.contains("Checked:"));
-    let said: Vec<_> = details.filter(|line| line.contains("no effect in any")).collect();
-    assert_eq!(said.len(), 2, "{out}");
-    assert!(said[0].contains("Fault 1 (heal) had no effect"), "{out}");
-    assert!(said[1].contains("Fault 2 (a profile) "), "{out}");
-    assert!(said[1].contains(" of its 24 entries had no effect"), "{out}");
+    let (sweep, chaos) =
+        ("sweep vote.toml --seeds 0..3 --no-figures", "[[fault]]\nprofile = \"chaos\"");
+    with(&desk, chaos);
+    desk.says(sweep, 0, "PASS");
+
+    with(&desk, &format!("[[fault]]\nat = \"1ms\"\nkind = \"heal\"\n\n{chaos}"));
+    desk.says(sweep, 20, "fault 1 (heal) had no effect");
 }
 
 #[test]

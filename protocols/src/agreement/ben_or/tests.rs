@@ -162,7 +162,7 @@ fn one_proposal_of_a_possible_liar_is_not_adopted() {
         test.deliver_all(&[0]);
         assert_eq!(test.state(0).said[&1].proposal, Some(None));
         for from in 1..5 {
-            test.inject(from, 0, proposal(1, Some(A).filter(|_| from <= liars)));
+            test.inject(from, 0, proposal(1, (from <= liars).then_some(A)));
         }
         assert_eq!(test.state(0).said[&2].report, next, "{liars} propose A");
     }

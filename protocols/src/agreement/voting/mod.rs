@@ -479,7 +479,7 @@ impl Voting {
         }
         match self.tally.lead()? {
             Lead::Alone(choice) => {
-                Some(choice).filter(|_| 2 * self.tally.votes(choice) > self.tally.ballots())
+                (2 * self.tally.votes(choice) > self.tally.ballots()).then_some(choice)
             }
             Lead::Shared(_) => None,
         }

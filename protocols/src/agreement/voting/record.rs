@@ -82,7 +82,7 @@ fn outcome(config: &Config, cluster: Cluster, agent: &Voting, cast: &[Vote]) -> 
         Lead::Alone(choice) => Some(choice).filter(|choice| tally.suffices(*choice, &needs)),
         Lead::Shared(first) => {
             let quorum = tally.suffices(first, &needs);
-            Some(first).filter(|_| quorum || config.tie == Tie::First)
+            (quorum || config.tie == Tie::First).then_some(first)
         }
     }
 }

@@ -36,7 +36,7 @@ impl View<'_> {
         let x_name =
             self.asked.axes[0].label.clone().unwrap_or_else(|| capitalised(&self.spec.x_name));
         let x_name = shorten(&x_name, SMALL, rect.right - rect.left + 2.0 * MARGIN);
-        let x_name = Some(x_name.as_str()).filter(|_| !self.asked.is_by_metric);
+        let x_name = (!self.asked.is_by_metric).then_some(x_name.as_str());
         let mut panel = Panel::labelled(sheet, rect, (&layout.x, x_name), (&self.y, ""))?;
         if x_name.is_none() {
             self.paint_categories(&panel)?;

@@ -140,7 +140,7 @@ impl Shrinker<'_> {
         let (seeds, work) = (Vec::from_iter(self.seeds(u64::MAX)), AtomicU64::new(0));
         let case = |seed: &u64| {
             // The seeds can be millions, and an interruption must not wait for them.
-            let seed = Some(*seed).filter(|_| !(self.rules.is_stopped)())?;
+            let seed = (!(self.rules.is_stopped)()).then_some(*seed)?;
             self.case(&self.best.document, &point, (seed, &work))
         };
         let mut cases: Vec<Case> = seeds.par_iter().with_max_len(1).filter_map(case).collect();

@@ -101,7 +101,7 @@ fn hit(point: &Point) -> Vec<NodeId> {
     for spec in &point.simulation.setup().faults {
         match &spec.fault {
             Fault::Partition { groups } => {
-                targets.extend(groups.iter().take(1).flat_map(|it| it.0.clone()))
+                targets.extend(groups.iter().take(1).flat_map(|it| it.0.clone()));
             }
             fault => targets.extend(fault.targets()),
         }

@@ -6,7 +6,7 @@ use sim_core::fault::FaultKind;
 use sim_core::settings::{Settings, Value};
 
 use super::DEFAULT_SEEDS;
-use crate::base::diagnostic::{Diagnostic, clean, nearest};
+use crate::base::diagnostic::{Diagnostic, clean, clipped, nearest};
 use crate::base::document::{items, text_of};
 use crate::base::seeds::Seeds;
 use crate::base::setting_names::{SHORT, SHORT_IN_FILES, first_step};
@@ -90,7 +90,7 @@ pub(super) fn unknown_axes(root: &Settings, axes: &[Axis]) -> Vec<Diagnostic> {
     for axis in axes {
         let key = first_step(&axis.path);
         if !names.contains(&key) && !names.contains(&axis.path.as_str()) {
-            let title = format!("the axis `{}` names no setting", clean(&axis.path));
+            let title = format!("the axis `{}` names no setting", clipped(&clean(&axis.path), 80));
             errors.push(Diagnostic::unknown("E0107", title, axis.origin, key, &names));
         }
     }

@@ -125,7 +125,7 @@ fn load(point: &Point) -> Option<String> {
         _ if point.derived.assumed.iter().any(is_named) => None,
         _ if workload.requests.is_some_and(|count| count <= workload.clients) => None,
         _ if point.has_steps() => {
-            Some(format!("{} agents work{span}", workload.clients)).filter(|_| is_open)
+            is_open.then(|| format!("{} agents work{span}", workload.clients))
         }
         (_, None) if thinking(point).is_some() => {
             Some(format!("a model call before each request of {clients}{span}"))

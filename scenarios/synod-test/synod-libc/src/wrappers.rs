@@ -1,8 +1,10 @@
 //! The functions of libc that are one system call each. A wrapper is faster than the trap, and needs no help from the
 //! kernel, so the functions that std and tokio use have one.
 //!
-//! Stable Rust cannot define a variadic function. On the two supported architectures, a variadic integer is passed like
-//! any other, so `open`, `fcntl`, `ioctl` and `syscall` are defined with their longest lists.
+//! On the two supported architectures, a variadic integer is passed like any other. So `open`, `fcntl`, `ioctl` and
+//! `syscall` are defined with their longest lists, and one macro serves all functions.
+
+#![expect(invalid_runtime_symbol_definitions, reason = "`open` has its longest list")]
 
 use libc::*;
 use synod_tracer::for_overrides::{self, Pointer, intercept, name, outside, registers};
@@ -43,7 +45,7 @@ wrappers! {
     sched_yield() -> c_int = SYS_sched_yield();
 
     read(fd: c_int, buffer: Pointer, count: usize) -> isize = SYS_read(fd, buffer, count);
-    write(fd: c_int, buffer: Pointer, count: usize) -> isize = SYS_write(fd, buffer, count);
+    write(fd: c_int, buffer: *const c_void, count: usize) -> isize = SYS_write(fd, buffer, count);
     readv(fd: c_int, buffers: Pointer, count: c_int) -> isize = SYS_readv(fd, buffers, count);
     writev(fd: c_int, buffers: Pointer, count: c_int) -> isize = SYS_writev(fd, buffers, count);
     close(fd: c_int) -> c_int = SYS_close(fd);

@@ -168,7 +168,7 @@ fn spread(numbers: &[u64]) -> (u64, u32) {
     let (least, most) = numbers.iter().fold((i64::MAX, i64::MIN), |(least, most), number| {
         (least.min(number.cast_signed()), most.max(number.cast_signed()))
     });
-    (least.cast_unsigned(), u64::BITS - most.wrapping_sub(least).leading_zeros())
+    (least.cast_unsigned(), most.wrapping_sub(least).cast_unsigned().bit_width())
 }
 
 fn write_column(runs: &[(u64, u64)], bytes: &mut Vec<u8>) {

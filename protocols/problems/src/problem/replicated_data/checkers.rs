@@ -137,7 +137,7 @@ impl Convergence {
         self.made.iter().filter_map(move |(maker, times)| {
             let dot = seen.next(*maker);
             let is_there = core.contains(*maker) || known.iter().any(|known| known.has(dot));
-            Some((dot, *times.get(dot.sequence as usize - 1)?)).filter(|_| is_there)
+            is_there.then_some((dot, *times.get(dot.sequence as usize - 1)?))
         })
     }
 }
