@@ -141,6 +141,7 @@ def predict(name: str, setup: Setup) -> None:
     settings = [f"{key}={json.dumps(value)}" for key, value in setup.settings.items()]
     words = [setup.system, f"nodes={setup.nodes}", *settings, *setup.synod.split(), f"at={at:g}s"]
     words += [f"for={setup.lasts:g}s"] if setup.lasts else []
+    words += ["client=polling"] if setup.system == "patroni" else []
     words += [*CLIENT.split(), f"duration={at + setup.watch:g}s", "seeds=0..20"]
     simulate(name, words, lambda run: gap(setup, run))
 

@@ -27,6 +27,7 @@ def predict(name: str, schedule: Schedule) -> None:
         print(name, "is already in predictions.csv", flush=True)
         return
     client = "asks=any timeout=500ms" if schedule.system == "etcd" else "clients=1 reads=0% timeout=1s"
+    client += " client=polling" if schedule.system == "patroni" else ""
     duration = failover.LOAD_STARTS + failover.WARM_UP + schedule.watch
     words = shlex.split(f"{schedule.synod} rate=20/s arrivals=even {client} duration={duration:g}s seeds=0..15")
     failover.simulate(name, words, lambda run: round(float(run["unavailable_ms"] or 0) / 1000, 2))

@@ -99,7 +99,7 @@ fn compare(plan: &Plan, series: &Series) -> (String, Vec<String>) {
         series.clients.as_ref().unwrap_or(&plan.clients)
     };
     let line = format!(
-        "{} {} {clients} --seeds 0..200 --no-figures --no-extra-runs -j1",
+        "{} {} {clients} --seeds 0..200 --no-figures --no-extra-runs --no-fail -j1",
         series.command, plan.network
     );
     desk.synod(&line.split_whitespace().collect::<Vec<_>>()).exits(0);

@@ -233,6 +233,14 @@ fn sentinels_share_the_faults_of_their_machines_and_of_the_controller() {
     );
 }
 
+/// The real cluster `p-witness-cut` was out for 34.6 to 35.3 s, with a client that asked all machines at once.
+#[test]
+fn a_scanning_client_passes_over_a_primary_that_has_stepped_down() {
+    let cluster =
+        "patroni voters=beside-nodes without_data=[n2] synchronous_mode=true leading_voter=0";
+    check_outages(&[(&format!("{cluster} timeout=1s partition=n0 at=11s for=60s"), 30.0, 40.0)]);
+}
+
 #[test]
 fn a_scanning_client_waits_for_each_silent_machine() {
     // It dials the old primary again after the first timeout, and may then ask its Sentinel.

@@ -51,7 +51,6 @@ const MISSED: &[&str] = &[
     "restart/ALL",
     "ring-far/QUORUM",
     "ring-near/QUORUM",
-    "commit-100ms",
     "heavy-down",
     "two-paused",
     "stop-leader",

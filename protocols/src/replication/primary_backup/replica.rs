@@ -14,7 +14,7 @@ use sim_core::time::{Duration, Time};
 
 use self::monitored::Monitored;
 use self::replay::Replay;
-use super::config::{Flush, Manager, ReadFrom};
+use super::config::{ClientKind, Flush, Manager, ReadFrom};
 use super::delays::{HANDOVER, STATE_POLL};
 use super::log::Log;
 use super::message::{Append, Heartbeat, Life, Message, Progress, Record, Timer, View, is_read};
@@ -121,7 +121,12 @@ impl Replica {
                 return self.on_view(view, heartbeat, ctx);
             }
             Message::Lookup => {
-                if let Some(primary) = self.view.primary {
+                // A client that scans asks whether this node takes writes, which a demoted one knows before any new view.
+                let is_demoted = |node: &NodeId| {
+                    let is_scanned = ctx.config().client == Some(ClientKind::Scanning);
+                    is_scanned && *node == ctx.me() && self.primary.is_none()
+                };
+                if let Some(primary) = self.view.primary.filter(|node| !is_demoted(node)) {
                     ctx.send(from, Message::Primary(self.view.epoch, primary));
                 } else if ctx.config().client_policy().is_some() {
                     ctx.send(from, Message::NoPrimary);

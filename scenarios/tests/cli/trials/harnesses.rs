@@ -119,14 +119,20 @@ fn outage(run: &Row) -> f64 {
     number(run, "unavailable_ms") / 1e3
 }
 
+/// The harnesses ask all machines of Patroni at once, ten times a second.
+fn client_of(setup: &Value) -> &'static str {
+    if text(setup, "system") == "patroni" { " client=polling" } else { "" }
+}
+
 fn failover(name: &str, setup: &Value) -> Vec<Figure> {
     let trials = table("failover/trials", &[("setup", name)]);
     // Without a recovery there is no gap to resolve, and each request would be retried until the end of the run.
     let rate = if trials.iter().all(|trial| trial["recovered"] == "0") { 1 } else { 20 };
     let command = format!(
-        "{} nodes={} {} at=11s {} {} workload.until={}s clients=1 rate={rate}/s arrivals=even reads=0% timeout=1s \
+        "{}{} nodes={} {} at=11s {} {} workload.until={}s clients=1 rate={rate}/s arrivals=even reads=0% timeout=1s \
          latency=100us sync=0ms seeds=0..21",
         text(setup, "system"),
+        client_of(setup),
         amount(setup, "nodes").unwrap_or(3.0),
         text(setup, "synod"),
         amount(setup, "lasts").map(|it| format!("for={it}s")).unwrap_or_default(),
@@ -155,8 +161,9 @@ fn schedule(name: &str, setup: &Value) -> Vec<Figure> {
     let until = 11.0 + amount(setup, "watch").unwrap();
     let until = if until > 200.0 { 20.0 } else { until };
     let command = format!(
-        "{} rate=20/s arrivals=even {client} workload.until={until}s seeds=0..15",
-        text(setup, "synod")
+        "{}{} rate=20/s arrivals=even {client} workload.until={until}s seeds=0..15",
+        text(setup, "synod"),
+        client_of(setup)
     );
 
     let [trials, predictions] =
