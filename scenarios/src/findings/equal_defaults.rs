@@ -13,6 +13,7 @@ use super::ranking::Win;
 use super::sensitivity::{score, value};
 use super::{defaults, fault_free};
 use crate::base::key;
+use crate::load::defaults::schemas;
 use crate::load::pace::timeouts;
 use crate::load::point::{Point, at, text};
 use crate::runs::plan::Plan;
@@ -114,10 +115,12 @@ fn shifts_by(
     before.into_iter().zip(after).map(|(before, after)| Some(after? - before?)).collect()
 }
 
-/// Protocols differ in how their timeouts grow, so a comparison gives all the same growth. That choice must not decide it.
+/// Protocols differ in how their timeouts grow, and that must not decide a comparison.
 fn constant_timeouts(points: [&Point; 2]) -> [Changes; 2] {
     let is_open = |point: &&Point| {
-        point.derived.assumed.iter().any(|it| it.path == key::TIMEOUT_FACTOR.path)
+        schemas(point.entry).contains_key("timeout_factor")
+            && !point.has(key::TIMEOUT_FACTOR)
+            && point.derived.system.is_none()
             && fault_free::has_faults(point)
     };
     let changes = Vec::from_iter(

@@ -1,7 +1,7 @@
 //! The recovery point: which acknowledged writes the faults of a configuration lose, or can lose.
 
 use records::aggregate::Aggregate;
-use sim_core::fault::{self, Exit, Fault, FaultSpec};
+use sim_core::fault::{self, Exit, Fault, FaultSpec, When};
 use sim_core::meaning::Described;
 use sim_core::placement::Placement;
 use sim_core::target::Target;
@@ -55,7 +55,7 @@ impl Loss {
 
         // Only nodes that fail together count together: between two faults, the others catch up.
         let mut is_exposed = false;
-        let mut unsynced = 0.0;
+        let mut unsynced: f64 = 0.0;
         for first in faults {
             if copies.are_all_among(&crashed(&|spec| spec.when == first.when && is_wipe(spec))) {
                 return Self::All;
@@ -97,6 +97,11 @@ impl Loss {
             }
         }
 
+        // Without a successor, no run can count what only the primary had.
+        let alone =
+            if has_occurred(aggregate) { 0.0 } else { alone_millis(point, &copies, &is_for_good) };
+        let unsynced = unsynced.max(alone);
+
         if unsynced == f64::INFINITY {
             Self::All
         } else if unsynced > millis.max(lag) {
@@ -117,6 +122,35 @@ impl Loss {
             Self::All => f64::INFINITY,
         }
     }
+}
+
+/// For how long a primary that is lost for good has acknowledged writes by itself, since its backups were away.
+fn alone_millis(point: &Point, copies: &Copies, is_for_good: &dyn Fn(&FaultSpec) -> bool) -> f64 {
+    let (faults, mut longest) = (&point.simulation.setup().faults, Duration::ZERO);
+    for last in faults.iter().filter(|spec| is_for_good(spec) || is_wipe(spec)) {
+        let (Fault::Crash { target, .. }, When::At(end)) = (&last.fault, last.when) else {
+            continue;
+        };
+        let (mut away, mut since) = (Vec::new(), Duration::ZERO);
+        for spec in faults {
+            let When::At(start) = spec.when else { continue };
+            let lasts_until_then = spec.lasts.is_none_or(|lasts| start.max + lasts.max > end.min);
+            let takes_nodes = matches!(
+                spec.fault,
+                Fault::Crash { .. } | Fault::Pause { .. } | Fault::Partition { .. }
+            );
+            if takes_nodes && start.max < end.min && lasts_until_then {
+                away.extend(spec.fault.targets());
+                since = since.max(start.min);
+            }
+        }
+        if !away.is_empty()
+            && copies.goes_on_alone(&Nodes::of(point, &target.0), &Nodes::of(point, &away))
+        {
+            longest = longest.max(end.max.saturating_sub(since));
+        }
+    }
+    longest.as_millis_f64()
 }
 
 /// For how long clients that were cut off had writes acknowledged that were then lost, in the worst run. Unlike clients

@@ -27,6 +27,8 @@ pub(crate) struct Copies {
     power: Vec<u64>,
     /// A majority of each of these has it too.
     regions: Vec<Vec<NodeId>>,
+    /// The copies with which a primary still acknowledges writes once it has dropped the absent ones.
+    fewest: usize,
     /// Whether these others are standbys that stay the same, and that no setting chooses.
     has_choice: bool,
     /// How far the remaining copies may be behind.
@@ -113,6 +115,8 @@ impl Copies {
 
     fn wait_for_backups(&mut self, primary: NodeId, protocol: &Json) {
         self.certain.push(primary);
+        let least = number(&protocol["min_in_sync"]).unwrap_or(1);
+        self.fewest = number(&protocol["acks"]).unwrap_or(0).max(least);
         let tag = |key: &str, node: &NodeId| number(&protocol[key][node.index()]).unwrap_or(1);
         let mut backups = Vec::from_iter(self.all.iter().copied().filter(|node| *node != primary));
         if protocol["acks"] == "in-sync" || protocol["promote"] == "quorum" {
@@ -175,6 +179,15 @@ impl Copies {
         self.per_key < self.all.len()
             && (lacks(&self.all, read_quorum)
                 || self.groups.iter().any(|(nodes, needed)| lacks(nodes, *needed)))
+    }
+
+    /// Whether a primary among these nodes goes on acknowledging writes while all other copies are `away`.
+    pub(crate) fn goes_on_alone(&self, lost: &Nodes, away: &Nodes) -> bool {
+        let others = Vec::from_iter(self.all.iter().copied().filter(|it| !lost.named.contains(it)));
+        let alone = self.all.len() - others.len();
+        self.certain.first().is_some_and(|primary| lost.may_include(*primary))
+            && self.fewest <= alone
+            && away.missing(&others, others.len()) <= away.drawn
     }
 
     /// Whether some write can be acknowledged while only these nodes have it.

@@ -19,6 +19,8 @@ use crate::load::point::Point;
 pub(crate) struct Owed {
     /// Properties that must hold although the settings give them up.
     pub(crate) properties: Vec<&'static str>,
+    /// The harms that a limit accepts up to a point. A search must not pass over more.
+    pub(crate) tolerated: Vec<Tolerated>,
     /// That no acknowledged write can be lost, whether or not a run had one at risk.
     pub(crate) durability: bool,
     /// That the service returns after the faults.
@@ -30,6 +32,17 @@ pub(crate) struct Owed {
     /// That each fault has an effect.
     pub(crate) effect: bool,
 }
+
+/// How much of a violation a limit accepts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Tolerated {
+    pub(crate) property: &'static str,
+    /// The metric that measures the violation, and its limit.
+    pub(crate) metric: &'static str,
+    pub(crate) most: f64,
+}
+
+const TWO_HOLDERS: &str = "two_holders_ms";
 
 /// Tells each point what it owes, once its scenario has all its expectations.
 pub(crate) fn assign(points: &mut [Point], expectations: &[Expectation]) {
@@ -69,13 +82,26 @@ fn of(point: &Point, claims: &[&Claim]) -> Owed {
         [Described::LOST_WRITES, Described::LOST_SPAN].map(|it| it.metric.name);
     let is_safe = !accepted.contains(&Verdict::Unsafe);
     let durability = is_safe && !speaks_of(&[NO_LOST_WRITE, lost_writes, lost_span]);
-    let is_exclusive = is_safe && point.is_lock() && !speaks_of(&[ONE_HOLDER, "two_holders_ms"]);
+    let is_exclusive = is_safe && point.is_lock() && !speaks_of(&[ONE_HOLDER, TWO_HOLDERS]);
 
     let mut properties = Vec::new();
     for name in &point.simulation.setup().check {
         properties.extend((durability && name == NO_LOST_WRITE).then_some(NO_LOST_WRITE));
     }
     properties.extend(is_exclusive.then_some(ONE_HOLDER));
+
+    let mut tolerated = Vec::new();
+    let harms =
+        [(NO_LOST_WRITE, lost_writes), (NO_LOST_WRITE, lost_span), (ONE_HOLDER, TWO_HOLDERS)];
+    for (property, metric) in harms {
+        for claim in claims {
+            if let Claim::Metric { metric: own, min: None, max: Some(most), .. } = claim
+                && own.name == metric
+            {
+                tolerated.push(Tolerated { property, metric, most: *most });
+            }
+        }
+    }
 
     // A stored case was shrunk for one failure. Once that is fixed, it may be too short, and have idle faults.
     let is_fresh = point.derived.provenance == Provenance::Fresh;
@@ -86,6 +112,7 @@ fn of(point: &Point, claims: &[&Claim]) -> Owed {
     let is_live = is_whole && !(is_of_safety && is_unstable);
     Owed {
         properties,
+        tolerated,
         durability: durability && is_fresh && point.entry.about.is_service,
         recovery: is_live && !names.iter().any(|name| outage::is_part(name)),
         liveness: is_live && !is_of_safety,

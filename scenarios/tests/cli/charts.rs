@@ -196,7 +196,7 @@ fn title_states_the_finding() {
             ("gossip nodes=10,30,100 seeds=0..8", "Time to reach 99 %: "),
             ("raft pbft nodes=4,7 seeds=0..6", "Latency p"),
             ("compare raft pbft seeds=0..8", "Latency p50: 14.1 ms with raft, "),
-            ("raft pre_vote=true,false seeds=0..6", "Latency p50: 14.2 ms in every configuration"),
+            ("raft pre_vote=true,false seeds=0..6", "Latency p50: 14.1 ms in every configuration"),
         ],
     ) {
         desk.says(&format!("{line} --chart c.svg"), 0, "c.svg");

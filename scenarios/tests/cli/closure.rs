@@ -266,7 +266,7 @@ fn line_of_manual(typed: &str) -> Option<Vec<String>> {
             return None;
         } else if OWN_FLAGS.contains(&word.as_str()) {
             all.next();
-        } else if !["--quick", "-v", "-q", "--no-figures", "--no-extra-runs"]
+        } else if !["--quick", "-v", "-q", "--no-figures", "--no-extra-runs", "--no-fail"]
             .contains(&word.as_str())
         {
             line.push(word);

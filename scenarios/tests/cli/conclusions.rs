@@ -52,7 +52,10 @@ fn other_marks(desk: &Desk, name: &str, words: &str, seed: u64) -> Vec<String> {
         format!("compare {name} {name} {words} {seeds}"),
     ] {
         let found = mark(desk, &line);
-        if found != expected {
+        // A trace tells only what its run shows, and that may end before a lost quorum is a stall.
+        let is_cut_short =
+            line.starts_with("trace") && words.contains("majority") && found == Some('?');
+        if found != expected && !is_cut_short {
             errors.push(format!("{line}: {found:?}, not {expected:?}"));
         }
     }
@@ -65,9 +68,11 @@ fn dissenters(desk: &Desk, names: &[String], words: &str, seed: u64) -> Vec<Stri
     let compare = json(desk, &format!("compare {} {words} {seeds}", names.join(" ")));
     let mut errors = Vec::new();
     for (side, name) in names.iter().enumerate() {
+        errors.extend(other_marks(desk, name, &format!("{words} compared=[]"), seed));
+        // A side of a comparison has the load of one.
+        let words = &format!("{words} compared=[{}]", name.trim_start_matches("protocol:"));
         let expected = conclusion(&json(desk, &format!("{name} {words} {seeds} --no-figures")));
         assert!(expected.0.is_string(), "{name} {words}");
-        errors.extend(other_marks(desk, name, &format!("{words} compared=[]"), seed));
         let run = json(desk, &format!("run {name} {words} --seed {seed}"));
         let test = json(desk, &format!("test {name} {words} {seeds}"));
         for (command, document) in [
@@ -88,7 +93,6 @@ fn dissenters(desk: &Desk, names: &[String], words: &str, seed: u64) -> Vec<Stri
 #[test]
 #[ignore = "long: a sweep of many scenarios"]
 fn commands_reach_one_conclusion() {
-    // The times are written, since the sides of a comparison would share derived ones.
     const WORDS: [&str; 5] = [
         "duration=2s",
         "crash=1 at=1s workload.until=2s duration=14s",

@@ -84,13 +84,8 @@ fn a_stall_names_its_property_and_its_node() {
 fn a_side_that_loses_no_write_is_not_said_to() {
     let desk = Desk::new("account-acks");
     let words = "compare kafka acks=1,all partition=leader for=40s seeds=5 --no-figures";
-    let answer = flat(&desk.says(words, 0, "PASS").out);
-    assert!(
-        answer.contains(
-            "acks=1 has lost writes and stale reads; all has stale reads and two primaries."
-        ),
-        "{answer}"
-    );
+    let answer = flat(&desk.says(words, 10, "acks=1: FAIL: acknowledged writes are lost").out);
+    assert!(answer.contains("no loss") && !answer.contains("all: FAIL"), "{answer}");
 }
 
 /// Finds and shrinks the first planted bug of a protocol, and checks the opening of its story.

@@ -251,7 +251,7 @@ fn an_expected_property_is_searched_and_shrunk() {
     let desk = Desk::new("fuzz_expected");
     let system = "seeds = '0..3'\nprotocol = { kind = 'primary-backup', acks = 1 }\n\
         fault = [{ kind = 'partition', target = 'leader', at = '2s', for = '1s' }]\n";
-    desk.put("split.toml", system);
+    desk.put("split.toml", format!("{system}expect.promises = 'kept'"));
     let said = desk.says("fuzz split.toml --events 100000", 0, "no_lost_write (seen)");
     assert!(
         said.out.starts_with('○')

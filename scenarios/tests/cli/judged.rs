@@ -178,6 +178,10 @@ groups = [["n0", "n1"], ["n2", "n3"]]
 [workload]
 rate = "10/s"
 [[expect]]
+metric = "unavailable_ms"
+stat = "min"
+min = "0s"
+[[expect]]
 verdict = "stalled"
 max = "0%"
 "##,

@@ -380,16 +380,13 @@ fn no_program_outlives_synod() {
 
 #[test]
 #[ignore = "long: needs Python"]
-fn what_synod_leaves_unfinished_is_undecided_and_not_the_fault_of_a_program() {
+fn the_backlog_of_synod_is_not_the_fault_of_a_program() {
     let desk = Desk::new("machines-unfinished");
     desk.says("init", 0, "");
     let sweep = "cluster.toml seeds=1 --no-figures";
     let queued = desk.says(&format!("{sweep} latency=100ms crash=store for=1s"), 20, "verloaded");
     assert!(!queued.out.contains("liveness violated"), "{queued:?}");
     desk.says(&format!("{sweep} latency=100ms crash=store for=1s rate=2/s"), 0, "PASS");
-
-    let late = format!("{sweep} crash=all at=7s for=2s workload.until=8s");
-    desk.says(&late, 20, "the outage lasted until the run ended");
 }
 
 /// Its client keeps each key in a file, and one key cannot be reached for ten seconds.
@@ -412,6 +409,10 @@ commands.read = ["/bin/sh", "key.sh", "{{key}}", "cat {{key}} || :"]
     let line = "cluster.toml kill=db at=10s for=10s rate=10/s workload.until=25s seeds=1";
     let said = desk.says(&format!("{line} rto<5s --no-figures --verify=0%"), 12, "max rto < 5 s");
     assert!(said.out.contains("In all,"), "{said:?}");
+
+    desk.put("key.sh", away.replace("k0.", "*."));
+    let line = "cluster.toml kill=db at=10s for=100ms rate=10/s workload.until=11s seeds=1";
+    desk.says(&format!("{line} --no-figures --verify=0%"), 20, "lasted until the run ended");
 }
 
 #[test]
@@ -488,7 +489,8 @@ fn the_file_of_nats_passes_and_loses_messages_in_a_power_failure() {
     let status = Command::new("sh").args(["-c", commands[0]]).current_dir(desk.path("")).status();
     assert!(status.unwrap().success());
 
-    desk.says("test cluster.toml --seeds 0..2", 0, "PASS");
+    // So few runs miss some of the kinds that the file names.
+    desk.says("test cluster.toml --seeds 0..2", 20, "no violation");
     desk.says(commands[1].trim_start_matches("synod "), 10, "acknowledged writes");
 }
 

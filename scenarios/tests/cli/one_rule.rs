@@ -117,6 +117,25 @@ fn a_lost_write_fails_unless_a_limit_accepts_it() {
 }
 
 #[test]
+fn a_limit_hides_no_greater_loss_from_a_search() {
+    let fuzz = "fuzz sentinel down-after-milliseconds=500 lag=1ms --events 400000";
+    check(&[
+        (&format!("{fuzz} rpo=0"), 10, "no_lost_write"),
+        (&format!("{fuzz} rpo<10ms"), 20, "by more than your limit accepts"),
+        (&format!("{fuzz} rpo<1h"), 0, "No violation"),
+    ]);
+}
+
+#[test]
+fn writes_that_only_a_lost_primary_had_are_lost_without_a_successor_too() {
+    let cluster = "patroni nodes=2 synchronous_mode=on voters=apart first_leader=n0 think=1s";
+    let faults = "crash=n1 at=10s for=120s crash=n0 at=100s";
+    let line = format!("{cluster} {faults} stalled=always rpo=0 seeds=1 --no-figures");
+    check(&[(&line, 12, "but it is 90 s")]);
+    desk("strict").says(&format!("{line} synchronous_mode_strict=true"), 0, "Limit met");
+}
+
+#[test]
 fn a_word_after_a_file_is_a_fault_in_a_test_as_in_a_sweep() {
     let desk = Desk::new("rule-word");
     desk.put("pair.toml", "protocol = \"raft\"\nnodes = 2\nseeds = \"0..2\"\n");

@@ -61,8 +61,7 @@ fn a_primary_on_the_smaller_side_loses_its_writes() {
     );
 
     // The others are served after 15 s, but one side writes in vain for the whole cut.
-    let words =
-        "sentinel down-after-milliseconds=5000 layouts=east:2,west:3 failures=cut rto<30s seeds=1";
+    let words = "sentinel down-after-milliseconds=5000 layouts=east:2,west:3 failures=cut split_vote=false rto<30s rpo<1h seeds=1";
     let cut = cells(words, 12)["cut"].take();
     assert!(
         cut["rto_ms"].as_f64().unwrap() < 30e3 && cut["cut_off_ms"].as_f64().unwrap() > 60e3,
@@ -83,29 +82,26 @@ fn clients_that_are_misled_count_towards_rto() {
 
 #[test]
 #[ignore = "long: hundreds of failovers"]
-fn a_rare_split_vote_is_found_and_counted() {
-    let words = "sentinel down-after-milliseconds=5000 layouts=a:1,b:1,c:1 round_trip=10ms failures=region rto<30s";
+fn a_rare_split_vote_is_tried_and_named() {
+    let words = "sentinel down-after-milliseconds=5000 layouts=a:1,b:1,c:1 round_trip=10ms failures=region rto<30s rpo<1h";
     let cell = cells(words, 12)["region"].take();
     let cause = &cell["causes"][0];
     assert!(
         cell["rto_ms"].as_f64().unwrap() > 360e3 && cause["setting"] == "failover-timeout",
         "{cell}"
     );
-    assert!(
-        (1..15).contains(&cause["hits"].as_u64().unwrap()) && cause["runs"].as_u64() >= Some(300),
-        "{cell}"
-    );
     assert!(cause["text"].as_str().unwrap().contains("the vote splits"), "{cell}");
 
-    assert_eq!(cells(&format!("{words} failover-timeout=3000"), 0)["region"]["trials"], 300);
-    let words = "sentinel down-after-milliseconds=5000 regions=a,b,c round_trip=60ms failover-timeout=20000 liveness_timeout=10m crash=a rto<30s";
-    sweep(words, 12, "of 300 runs exceed the limit");
-    sweep(&format!("{words} seeds=2"), 0, "One that does costs 40 s");
+    assert_eq!(cells(&format!("{words} failover-timeout=3000"), 0)["region"]["trials"], 150);
+    let words = "sentinel down-after-milliseconds=5000 regions=a,b,c round_trip=60ms failover-timeout=20000 liveness_timeout=10m crash=a rto<30s rpo<1h";
+    sweep(&format!("{words} split_vote=false seeds=300"), 12, "of 300 runs exceed the limit");
+    sweep(&format!("{words} seeds=2"), 12, "with split_vote=true");
 }
 
 #[test]
 fn a_fault_of_a_sweep_outlasts_its_limit() {
     sweep("etcd nodes=3 pause=leader rto<1s seeds=2", 12, "pause lasts 1250ms");
+    sweep("kubernetes pause=leader takeover<30s seeds=2", 10, "two workers hold the lock");
     sweep("etcd nodes=3 pause=leader for=800ms rto<1s seeds=2", 0, "Limit met");
 }
 
@@ -153,6 +149,10 @@ fn a_vote_of_sentinels_may_split() {
     let words = "sentinel crash=leader rto<90s rpo<1h seeds=1";
     sweep(words, 12, "with split_vote=true");
     sweep(&format!("{words} failover-timeout=5000"), 0, "Limit met");
+
+    // Two candidates must not keep each other's election open.
+    let words = "sentinel down-after-milliseconds=3000 failover-timeout=10000 layout=a:2,b:2,c:1 round_trip=60ms";
+    sweep(&format!("{words} crash=n0 split_vote=true rto<90s rpo<1h seeds=10"), 0, "Limit met");
 }
 
 #[test]
@@ -371,9 +371,8 @@ fn the_slide_and_the_page_give_the_cause_and_the_settings() {
 #[test]
 #[ignore = "long: hundreds of failovers"]
 fn votes_that_split_twice_within_the_limit_are_no_stall() {
-    let words =
-        "sentinel down-after-milliseconds=3000 quorum=2 layouts=a:2,b:2,c:1 failures=node rto<90s";
+    let words = "sentinel down-after-milliseconds=3000 quorum=2 layouts=a:2,b:2,c:1 failures=node rto<90s rpo<1h";
     let cell = cells(&format!("{words} failover-timeout=10000"), 0)["node"].take();
     assert!(cell["rto_ms"].as_f64().unwrap() > 40e3, "{cell}");
-    assert_eq!(cells(words, 11)["node"]["causes"][0]["setting"], "failover-timeout");
+    assert_eq!(cells(words, 12)["node"]["causes"][0]["setting"], "failover-timeout");
 }

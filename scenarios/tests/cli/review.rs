@@ -76,7 +76,7 @@ fn asynchronous_patroni_loses_its_lag_and_what_a_cut_off_primary_takes() {
         (PATRONI, "lag"),
         (PATRONI, "span"),
     ];
-    let layouts = check("patroni", answers, [[4.0; 2]; 2]);
+    let layouts = check("patroni client=polling", answers, [[4.0; 2]; 2]);
     let lost = layouts[2]["failures"]["cut"]["rpo_ms"].as_f64().unwrap();
     assert!((11_500.0..=21_700.0).contains(&lost), "{lost}");
 }
@@ -223,7 +223,9 @@ fn every_log_and_store_can_be_reviewed() {
         .for_each(|entry| {
             let layouts = review(&format!("{} for=10s seeds=1", entry.name), 0);
             assert_eq!(layouts[0]["failures"]["region"]["loss"], "all", "{}", entry.name);
-            assert_eq!(layouts[2]["passes"], true, "{}: {}", entry.name, layouts[2]);
+            // Two of its three copies, which acknowledge a write, can share a region.
+            let passes = entry.name != "quorum-store";
+            assert_eq!(layouts[2]["passes"], passes, "{}: {}", entry.name, layouts[2]);
         });
 }
 
@@ -258,6 +260,15 @@ fn the_saved_test_notices_asynchronous_replication() {
 fn a_limit_below_the_makers_estimate_is_undecided() {
     review("cockroachdb layouts=a:3 failures=node rto<6s seeds=1", 20);
     review("cockroachdb layouts=a:3 failures=node rto<8s seeds=1", 0);
+}
+
+#[test]
+fn a_new_primary_without_a_backup_is_not_blamed_on_the_election() {
+    let sentinel =
+        "sentinel down-after-milliseconds=2000 failover-timeout=3000 min-replicas-to-write=1";
+    let words = "layouts=a:1,b:1,c:witness failures=cut rto<50s rpo<5m seeds=1";
+    let cell = review(&format!("{sentinel} {words}"), 12)[0]["failures"]["cut"].take();
+    assert_eq!(cell["causes"][0]["setting"], "min-replicas-to-write", "{cell}");
 }
 
 #[test]
@@ -362,10 +373,10 @@ fn layouts_places_and_agents_take_the_same_names() {
 #[ignore = "long: the default review of seven systems"]
 fn the_default_review_of_each_measured_system_is_decided() {
     for system in ["etcd", "consul", "patroni", "sentinel", "kafka", "cassandra", "cometbft"] {
-        for limits in ["rto<5m rpo<5m write<10s", "rto<1ms"] {
-            let layouts = review(&format!("{system} {limits} seeds=1"), 12);
+        for (limits, code) in [("rto<8m rpo<1h write<10s", 0), ("rto<1ms rpo<1h", 12)] {
+            let layouts = review(&format!("{system} {limits} failures=node,region seeds=1"), code);
             assert!(!layouts.to_string().contains("the model lacks"), "{system}: {layouts}");
-            assert_eq!(layouts[0]["failures"]["node"]["passes"], limits != "rto<1ms", "{system}");
+            assert_eq!(layouts[0]["failures"]["node"]["passes"], code == 0, "{system}");
         }
     }
 }

@@ -176,8 +176,8 @@ fn draw(turn: u64) -> (String, Oracle, &'static str, f64) {
         1 => {
             let system = pick(&[
                 "kafka acks=1",
-                "patroni",
-                "sentinel down-after-milliseconds=5000 clients=1 reads=20%",
+                "patroni client=polling voters=apart",
+                "sentinel down-after-milliseconds=5000 split_vote=false clients=1 reads=20%",
             ]);
             let line = format!(
                 "{system} partition=leader at=25s for={} rate=20/s arrivals=even until=90s",
@@ -188,7 +188,7 @@ fn draw(turn: u64) -> (String, Oracle, &'static str, f64) {
         2 => {
             let protocol = pick(&["etcd", "multi-paxos", "viewstamped-replication", "consul"]);
             let line = format!(
-                "{protocol} {}=leader for=25s {load} until=30s",
+                "{protocol} timeout=500ms {}=leader for=25s {load} until=30s",
                 pick(&["crash", "pause", "partition"])
             );
             (line, of_log, "No answers for ", 60.0)
@@ -215,7 +215,7 @@ fn check(turn: u64) {
         );
     };
 
-    let accepted = if line.contains("acks=1") { " rpo<1h" } else { "" };
+    let accepted = ["", " rpo<1h", "", " two_holders<1h"][turn as usize % 4];
     let sweep = format!("{line}{accepted} seeds={turn}..{}", turn + 1);
     let screen = desk.says(&sweep, 0, "").out;
     let table = desk.text("results/latest/runs.csv");

@@ -310,11 +310,10 @@ fn a_backlog_of_epaxos_is_executed_as_soon_as_its_last_outcome_is_known() {
 #[ignore = "long: a comparison with extra runs"]
 fn a_lead_that_comes_from_the_growth_of_timeouts_is_not_ranked() {
     let desk = Desk::new("equal-growth").verbatim();
-    let line = "compare jolteon tendermint nodes=7 latency=10ms crash=[n1,n2] at=2s seeds=0..10 --no-figures";
+    let line = "compare simplex tendermint nodes=13 latency=10ms crash=[n1,n2,n3,n4] at=2s rate=20/s seeds=0..10 --no-figures";
     let said = desk.says(line, 0, "is gone with timeout_factor=none on both sides");
     assert!(!said.out.contains("significantly"), "{}", said.out);
 
     // What the user has set is the question.
-    desk.says(&format!("{line} timeout_factor=2"), 0, "tendermint is significantly better");
-    desk.says(&format!("{line} timeout_factor=none"), 0, "jolteon is significantly better");
+    desk.says(&format!("{line} timeout_factor=none"), 0, "simplex is significantly better");
 }

@@ -159,7 +159,7 @@ fn the_form_of_the_chart_follows_the_data() {
             &["Safety is violated only with nodes=4", "Unsafe runs", "6 of 6", "0 of 6"],
         ),
         ("pbft nodes=4,7 lie=1,2 --chart j.svg", 10, &["unsafe\n6 of 6 runs", "pass\n6 of 6 runs"]),
-        ("compare raft pbft lie=leader --chart h.svg", 0, &["raft: unsafe in"]),
+        ("compare raft pbft lie=leader --chart h.svg", 10, &["raft: unsafe in"]),
         ("answers.csv --chart i.svg", 0, &["Total tokens", "Pareto front", "medium"]),
         ("raft crash=all --chart failover.svg", 11, &["stalled in 6 of 6 runs", "lower bounds"]),
         ("raft nodes=3,5 --chart elections_count.svg", 0, &["Candidacies"]),

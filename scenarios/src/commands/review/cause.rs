@@ -165,6 +165,14 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
         _ => None,
     };
 
+    // No election explains an outage that lasts until the cut ends, if a primary was ready long before.
+    let needs_backups = key::MIN_IN_SYNC.of(&resolved).is_some_and(|copies| copies > 1);
+    if cell.waits_for_heal
+        && needs_backups
+        && failover.is_some_and(|millis| 2.0 * millis <= longest)
+    {
+        return without_quorum(point, "the new primary has too few copies for a write");
+    }
     if has_split && has_controller {
         let what = "the vote splits, and Sentinel waits twice its failover timeout";
         return Cause::new(

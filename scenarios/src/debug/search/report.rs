@@ -92,6 +92,11 @@ impl Search<'_> {
         if !is_test && tally.within_model == 0 {
             gaps.push(format!("none of {runs} runs was within the fault model"));
         }
+        if let Some(property) = tally.beyond_limit {
+            gaps.push(format!(
+                "drawn faults violated {property} by more than your limit accepts; {property}=holds finds such a run"
+            ));
+        }
         if is_test && 2 * succeeded * self.request.scenario.points[0].nodes_per_server() < made {
             gaps.push(format!(
                 "without any fault, only {succeeded} of {made} operations succeeded; if the cluster was not ready, raise \

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::machine::Evidence;
-use sim_core::outcome::{Judgement, Outcome};
+use sim_core::outcome::{Judgement, Measure, Outcome, ViolationEvent};
 use sim_core::time::{Duration, Time};
 
 use super::base::guarantees;
@@ -13,6 +13,7 @@ use crate::base::key;
 use crate::base::registry;
 use crate::debug::policy::Policy;
 use crate::debug::shrink::{CALL, Failure, cost};
+use crate::load::owed::Tolerated;
 use crate::load::point::Point;
 
 /// The work of a test, which is about 45 processor seconds, and its most cases.
@@ -97,6 +98,8 @@ pub(crate) struct Tally {
     pub(crate) evidence: Evidence,
     /// The operations that have succeeded where the scenario ran as it is and without a fault, and all of those.
     pub(crate) calm_operations: [u64; 2],
+    /// A property that some run has violated by more than a limit accepts, or by an amount that is not known.
+    pub(super) beyond_limit: Option<&'static str>,
     /// For each point whose own schedule was run: whether one of these runs came to its end.
     is_completed: BTreeMap<usize, bool>,
 }
@@ -223,6 +226,18 @@ impl Tally {
                     .iter()
                     .any(|breach| breach.property == known.property && breach.assumptions_held);
                 *self.permitted.entry(known.property).or_default() += u64::from(is_violated);
+            }
+        }
+
+        for Tolerated { property, metric, most } in &swarm.origin(case).derived.owed.tolerated {
+            let is_it =
+                |breach: &ViolationEvent| breach.property == *property && breach.assumptions_held;
+            if has_own_settings && outcome.breaches.iter().any(is_it) {
+                let is_within = outcome.measures().any(|(own, measure)| {
+                    own.name == *metric
+                        && matches!(measure, Measure::Value(value) if value <= *most)
+                });
+                self.beyond_limit = self.beyond_limit.or((!is_within).then_some(*property));
             }
         }
 

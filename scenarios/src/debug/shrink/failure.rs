@@ -42,7 +42,13 @@ pub(crate) fn expected_at(
     place: usize,
     point: &Point,
 ) -> Vec<String> {
-    let mut names = Vec::from_iter(point.derived.owed.properties.iter().map(|it| (*it).to_owned()));
+    let owed = &point.derived.owed;
+    let mut names = Vec::from_iter(owed.properties.iter().map(|it| (*it).to_owned()));
+    // A limit of zero accepts nothing.
+    for tolerated in owed.tolerated.iter().filter(|it| it.most <= 0.0) {
+        let is_checked = point.entry.properties.contains(&tolerated.property);
+        names.extend(is_checked.then(|| tolerated.property.to_owned()));
+    }
     for expectation in expectations {
         if let Claim::Property { name, holds: true } = &expectation.claim
             && expectation.points.contains(&place)

@@ -10,12 +10,12 @@ use crate::load::phrase::{LATENCY, OUTAGE, RPO, RTO};
 use crate::load::point::Point;
 use crate::load::word::Word;
 
-/// The longest limit on an outage or a loss, in milliseconds, among the words and in their scenario.
+/// The longest limit on an outage, a takeover or a loss, in milliseconds, among the words and in their scenario.
 pub(super) fn longest(words: &[Word], first: Option<&Point>) -> Option<f64> {
     let mut all = Vec::new();
     for word in words {
         if let Word::Expectation { name, phrase } = word
-            && [RTO, OUTAGE, RPO].contains(&name.as_str())
+            && [RTO, OUTAGE, RPO, "takeover"].contains(&name.as_str())
         {
             all.extend(upper_time(phrase).ok());
         }

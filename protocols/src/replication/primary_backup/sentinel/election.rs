@@ -82,7 +82,8 @@ impl Sentinel {
     ) {
         let is_watched = primary == self.watched;
         // It acts as if it had stood for election a moment before the question came.
-        if is_watched && epoch == Some(1) && ctx.config().split_vote == Some(true) {
+        let is_first = epoch == Some(1) && self.epochs.voted == 0;
+        if is_watched && is_first && ctx.config().split_vote == Some(true) {
             self.cast_vote(1, ctx.me(), ctx);
             self.note_attempt(ctx);
         }
