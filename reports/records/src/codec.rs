@@ -583,7 +583,14 @@ fn stored(metrics: &'static [Metric], count: usize) -> Vec<&'static Metric> {
     const WITH_MODEL_CALLS: [&str; 2] = ["agreed_outcome_index", "price_units"];
     /// What stores got with `primary-backup`. Registers counted lost writes before.
     const OF_FAILOVERS: [&str; 3] = ["lost_writes_count", "lost_span_ms", "two_primaries_ms"];
+    /// How the metrics of machines begin. Version 0.2.0 added the one after these.
+    const OF_MACHINES: [&str; 4] =
+        ["availability_ratio", "usual_latency_ms", "lost_writes_count", "lost_span_ms"];
     let mut own: Vec<&Metric> = metrics.iter().collect();
+    let first = metrics.iter().take(OF_MACHINES.len()).map(|metric| metric.name);
+    if count + 1 == own.len() && first.eq(OF_MACHINES) {
+        own.retain(|metric| **metric != Described::OUTAGE_SHARE.metric);
+    }
     if count < own.len() {
         // What version 0.1.9 added.
         let added = [Described::FINALITY.metric, Described::ABANDONED_CALLS.metric];

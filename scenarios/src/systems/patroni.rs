@@ -76,7 +76,7 @@ key("wal_writer_delay>200", Both(&Set("flush", "background"), &Restarts), "can l
 key("commit_delay>0", Always, "waits before each sync").worse(&[(Latency, Unknown)]),
 key("synchronous_standby_names", Set("acks", "1"), "lets commits wait for these standbys, but may promote another").worse(&[(Recovery, Unknown), (Latency, Unknown)]).better(&[(Loss, Unknown)]),
 key("recovery_min_apply_delay>0 pre_promote primary_race_backoff>0", OfLeader(&Faults), "waits before a promotion").worse(&[(Recovery, Unknown)]),
-key("tags.nofailover tags.failover_priority<1", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "never promotes this member; priority=1,1,0 says which it is").worse(&[(Recovery, Unknown)]),
+key("tags.nofailover tags.failover_priority<1", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "never promotes this member; priority= has a 0 for each such node, as 1,1,0 has for n2").worse(&[(Recovery, Unknown)]),
 key("tags.nosync tags.sync_priority<1", Own(has_open_standbys), "never makes this member a synchronous standby; nosync=n2 says which it is").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
 key("tags.replicatefrom tags.nostream", Faults, "does not feed this member from the primary").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
 // The preset of Consul takes up to 14.5 s, and ZooKeeper took 10.7 s.

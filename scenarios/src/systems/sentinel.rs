@@ -60,7 +60,7 @@ differs("the retries of older clients", Both(&OfLeader(&Silence), &Set("client",
 unknown_count(NODES),
 unknown_time("down-after-milliseconds"),
 minor("also takes time to transfer and to load a full copy"),
-key("replica-priority!100 slave-priority!100", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "promotes by priority before it compares the data; priority=1,1,0 keeps n2 from being promoted").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
+key("replica-priority!100 slave-priority!100", Both(&Faults, &Own(|runs| runs.protocol["priority"].is_null())), "promotes by priority before it compares the data; priority= gives that of each node, such as 0,0,0 if all have a priority of 0").worse(&[(Recovery, Unknown), (Loss, Unknown)]),
 key("rename-command", Faults, "cannot fail over unless Sentinel knows the new name").worse(&[(Recovery, Unknown)]),
 key("no-appendfsync-on-rewrite!no", PowerFailure, "does not sync during a rewrite").worse(&[(Loss, To(35_000.0))]),
 key("ephemeral", Restarts, "loses its data with its pod; the fault `wipe` models that").worse(&[(Loss, Unknown)]),
@@ -99,7 +99,10 @@ const FLAGS: &[Flag] = &[
     flag("failover-timeout", Millis, "180000", "failover_timeout"),
     flag("socket_timeout", Seconds, "5", "request_timeout"),
     flag("repl-diskless-sync-delay", Seconds, "5", "full_copy_delay"),
-    missing("replica-priority slave-priority", "priority=1,1,0 keeps n2 from being promoted"),
+    missing(
+        "replica-priority slave-priority",
+        "priority= gives that of each node, such as 0,0,0 if all have a priority of 0",
+    ),
     missing("save parallel-syncs repl-timeout", REMOVE),
 ];
 
