@@ -76,7 +76,7 @@ fn an_answer_before_the_sync_is_found_replayed_and_shrunk() {
 
     let found =
         desk.says(&format!("{sweep} protocol.environment=BUG=1 -o bug"), 10, "linearizability");
-    desk.says("compare one/latest bug/latest", 0, "Not ranked: bug/latest violates safety");
+    desk.says("compare one/latest bug/latest", 10, "Not ranked: bug/latest violates safety");
     let next = found.out.trim_end().strip_suffix(" --allow-commands").expect("the next command");
     let run = next.split_whitespace().last().expect("its run");
     desk.says(
