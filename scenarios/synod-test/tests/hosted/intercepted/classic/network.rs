@@ -45,6 +45,7 @@ fn truncated_answer() {
         sleep_ms(200).await;
         stream.write_all(b"34.").await
     }
+    // Its client has no timeout, so a power failure would leave it waiting.
     pair("whole answer", |test, version| {
         let client = async move |_| {
             let mut text = String::new();
@@ -57,6 +58,7 @@ fn truncated_answer() {
         let test = if is_whole_range() { test } else { test.faults("kill").set("requests=8") };
         test.nodes(1, async |_| serve(answer).await)
             .clients(2, client)
+            .without_recovery()
             .always("whole answer", all_true)
     });
 }
@@ -96,6 +98,7 @@ fn short_write() {
         let amount = tokio::io::copy(&mut stream, &mut tokio::io::sink()).await?;
         stream.write_u64(amount).await
     }
+    // Its client has no timeout, so a power failure would leave it waiting.
     pair("all arrives", |test, version| {
         let client = async move |_| {
             let socket = TcpSocket::new_v4()?;
@@ -114,6 +117,7 @@ fn short_write() {
         };
         test.nodes(1, async |_| serve(count).await)
             .clients(1, client)
+            .without_recovery()
             .always("all arrives", all_true)
             // Uploads are slow. The search for the bug sets its own runs.
             .runs(size(1, 40))
