@@ -184,14 +184,14 @@ fn only_the_last_runs_have_faults_during_the_start_up() {
         record((is_first, fs::try_exists("done").await?));
         Ok(())
     };
-    let test = || {
-        let test = failing().nodes(1, node).faults("crash kill").set("file_system=common");
+    let test = |faults| {
+        let test = failing().nodes(1, node).faults(faults).set("file_system=common");
         test.always("whole", |seen: &[(bool, bool)]| seen.iter().all(|it| it.1))
     };
-    fails(test(), &["`whole` is violated"]);
+    fails(test("crash kill"), &["`whole` is violated"]);
 
-    let late = || test().start_up(Duration::from_secs(20));
-    late()
+    let late = |faults| test(faults).start_up(Duration::from_secs(20));
+    late("crash kill")
         .clients(1, async |_| {
             assert!(wall_clock() >= std::time::UNIX_EPOCH + Duration::from_secs(1_000_000_020));
             Ok(())
@@ -199,17 +199,16 @@ fn only_the_last_runs_have_faults_during_the_start_up() {
         .sometimes("a restart", |seen: &[(bool, bool)]| seen.len() > 1)
         .runs(9)
         .run();
-    let text = fails(late().runs(60).shrink_for(Duration::ZERO), &["`whole` is violated"]);
+    let text =
+        fails(late("crash kill").runs(60).shrink_for(Duration::ZERO), &["`whole` is violated"]);
     assert!((55..=60).any(|run| text.contains(&format!("Found in run {run},"))), "{text}");
     if !is_whole_range() {
         return;
     }
 
-    // Shrinking keeps a fault out of that time too.
+    // Shrinking keeps a fault out of that time too, and keeps its kind.
     fails(
-        late()
-            .faults("kill")
-            .always("one boot", |seen: &[(bool, bool)]| seen.iter().all(|it| it.0)),
-        &["[(true, true), (false, true)]", "kill n0 at 20"],
+        late("kill").always("one boot", |seen: &[(bool, bool)]| seen.iter().all(|it| it.0)),
+        &["[(true, true), (false, true)]", "kill n0 at 24s"],
     );
 }
