@@ -1,33 +1,29 @@
 //! `synod fuzz`: searches for a violation within the fault model, and keeps the smallest case as a test.
 
 mod summary;
+mod written;
 
 use std::io::{IsTerminal as _, Write as _, stderr};
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
 
+use self::written::Unmet;
 use super::honoured::{self, Topic};
 use super::screen;
 use crate::arguments::{Format, FuzzArgs};
 use crate::base::diagnostic::clean;
 use crate::base::edit::Edits;
 use crate::base::error::Error;
-use crate::base::key;
 use crate::base::registry::program;
 use crate::base::terminal::Terminal;
 use crate::debug::search::necessity::Necessity;
 use crate::debug::search::{
     Budget, Corpus, Display, Finding, Observer, Report, Request, Search, Watch,
 };
-use crate::debug::shrink::{expected_at, kept_point};
-use crate::load::expect::{Claim, Expectation};
+use crate::debug::shrink::kept_point;
 use crate::load::scenario::{self, Scenario};
-use crate::output::answer::Summary;
-use crate::runs::plan::Plan;
 use crate::runs::results::RESULTS;
-use crate::study::Study;
-use crate::study::run::Runner;
 use crate::testing::machines::Options;
 
 /// The work of a search, in events of Raft: about a minute on two cores.
@@ -50,9 +46,16 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
     if scenario.points[0].simulation.programs().is_some() {
         return of_programs(args, (&scenario, &edits), budget, format, terminal);
     }
-    if let Some(code) = missed_limits(&scenario, &edits, args, format, terminal)? {
-        return Ok(code);
+    let (name, stopped) = (clean(&scenario.name), super::threads::interruption());
+    let watch = Watch::start(&name, display(terminal), args.max_time, &stopped);
+    let jobs = super::threads::jobs(args.threads.jobs, terminal);
+    let command = same_search(args, &edits, terminal);
+
+    let unmet = written::unmet((&scenario, &edits), jobs, &watch, terminal)?;
+    if let Some(unmet) = unmet.as_ref().filter(|it| !it.is_worth_a_search) {
+        return tell_unmet(unmet, &command, format, terminal);
     }
+
     let corpus = Corpus::shared(&scenario, args.out.as_deref());
     let request = Request {
         scenario: &scenario,
@@ -62,19 +65,22 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
         budget,
         test: None,
     };
-    let (name, stopped) = (clean(&scenario.name), super::threads::interruption());
-    let watch = Watch::start(&name, display(terminal), args.max_time, &stopped);
     let search = Search::new(&request, &watch);
 
-    let pool = crate::base::pool::pool(super::threads::jobs(args.threads.jobs, terminal))?;
+    let pool = crate::base::pool::pool(jobs)?;
     let mut announcer = Announcer { terminal, format, watch: &watch, printed: Ok(()) };
     let report = pool.install(|| search.run(&mut announcer));
     let is_time_up = watch.is_time_up();
     announcer.printed?;
 
-    let command = same_search(args, &edits, terminal);
-    let mut notes = summary::notes(&scenario, &report, &format!("{} {command}", program()));
-    let code = terminal.exit_code(report.status().code());
+    let unmet = unmet.filter(|it| it.status > report.status());
+    if let Some(unmet) = unmet.as_ref().filter(|_| report.finding.is_none()) {
+        return tell_unmet(unmet, &command, format, terminal);
+    }
+
+    let mut notes = summary::notes(&report, &format!("{} {command}", program()));
+    notes.extend(unmet.as_ref().map(|it| format!("As it is written: {}", it.sentence)));
+    let code = terminal.exit_code(unmet.map_or(report.status(), |it| it.status).code());
 
     let mut necessity = Necessity::default();
     if let Some(finding @ Finding { kept: Some(kept), .. }) = &report.finding
@@ -104,41 +110,23 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
     }
 }
 
-/// Tests the limits of a scenario under its own faults, since drawn ones would miss most limits. Tells the verdict and
-/// returns its code, unless they are met.
-fn missed_limits(
-    scenario: &Scenario,
-    edits: &Edits,
-    args: &FuzzArgs,
+/// Gives the verdict of the scenario as it is written, and returns its exit code.
+fn tell_unmet(
+    unmet: &Unmet,
+    command: &str,
     format: Format,
     terminal: &mut Terminal,
-) -> Result<Option<u8>, Error> {
-    let is_limit = |it: &Expectation| matches!(it.claim, Claim::Metric { .. });
-    let is_users = scenario.points[0].derived.written.iter().any(|it| it == key::EXPECT.path);
-    if !is_users || !scenario.expectations.iter().any(is_limit) {
-        return Ok(None);
-    }
-
-    let (mut again, _) = scenario::reopen(&[scenario.recorded()], edits, false)?;
-    again[0].expectations.retain(is_limit);
-    let study = Study::new(Plan::new(again, None)?);
-    let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let runs = study.run(&Runner::new(jobs, terminal), &mut ())?;
-    let findings = &study.judge(&runs).findings[0];
-    if findings.status.passes() {
-        return Ok(None);
-    }
-
-    let (summary, code) = (Summary::of(findings), terminal.exit_code(findings.status.code()));
+) -> Result<u8, Error> {
+    let code = terminal.exit_code(unmet.status.code());
     if format == Format::Json {
         terminal.document(&json!({
-            "schema": "synod.fuzz/1", "runs": findings.runs(), "failure": summary.text, "exit_code": code,
+            "schema": "synod.fuzz/1", "runs": unmet.runs, "failure": unmet.sentence, "exit_code": code,
         }))?;
     } else {
-        screen::sweep::of_test(findings, &summary).print(terminal)?;
-        screen::next(&same_search(args, edits, terminal).replacen("fuzz", "sweep", 1), terminal)?;
+        unmet.screen.print(terminal)?;
+        screen::next(&command.replacen("fuzz", "sweep", 1), terminal)?;
     }
-    Ok(Some(code))
+    Ok(code)
 }
 
 /// The search of `synod test` for a file of machines, with the budget of this command.
@@ -254,10 +242,8 @@ fn open(names: &[String], edits: &Edits, terminal: &Terminal) -> Result<Scenario
     }
     super::announce(&scenario, terminal);
 
-    // The seeds of recorded answers are their questions. An expected property is first tried with the seeds of its test.
-    let expects = |(place, point)| !expected_at(&scenario.expectations, place, point).is_empty();
-    let uses_seeds =
-        scenario.points[0].answers.is_some() || scenario.points.iter().enumerate().any(expects);
+    // The seeds of recorded answers are their questions.
+    let uses_seeds = scenario.points[0].answers.is_some() || written::is_tested(&scenario);
     let honoured = if uses_seeds { honoured::FUZZ.and(Topic::Seeds) } else { honoured::FUZZ };
     honoured.note_others(&scenario, terminal);
     super::note_earlier_rules(&scenario.points, terminal);

@@ -221,7 +221,7 @@ fn the_setting_that_fixes_a_scenario_fixes_its_kept_case() {
 fn a_search_names_what_it_leaves_out() {
     let desk = Desk::new("fuzz_left_out");
     desk.says("fuzz raft crash=leader outage<100ms --events 20000", 12, "max outage < 100 ms");
-    desk.says("fuzz bracha/three-nodes --events 20000", 0, "outside the fault model");
+    desk.says("fuzz bracha/three-nodes --events 20000", 0, "within the fault model");
     desk.says("explore raft nodes=3 --events 2", 0, "1146 states");
     desk.says("explore raft nodes=3 sync=0ms --events 2", 0, "a crash before a sync");
 }
@@ -346,16 +346,11 @@ fn coverage_has_only_the_marks_that_can_be_reached() {
 }
 
 #[test]
-fn a_long_scenario_is_run_to_its_end_or_not_passed() {
+fn a_long_scenario_is_run_to_its_end() {
     let desk = Desk::new("fuzz_long");
-    let line = "fuzz raft crash=n0 at=2s rate=2000/s workload.until=15s";
-    assert!(!desk.says(&format!("{line} --events 1000"), 0, "has more events").out.contains('✓'));
-    if !is_whole_range() {
-        return;
-    }
-
-    let timed = desk.says(&format!("{line} --max-time 2s --no-fail"), 0, "No violation").out;
-    assert!(!timed.contains("has more events") && !timed.contains("in 0 runs"), "{timed}");
+    let line = "fuzz raft rate=200/s seeds=1 --events 1000";
+    desk.says(&format!("{line} crash=n0 at=10s"), 0, "✓ No violation");
+    desk.says(&format!("{line} crash=3 at=10s"), 11, "never recovers");
 }
 
 #[test]

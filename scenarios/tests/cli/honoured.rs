@@ -37,7 +37,7 @@ fn an_ignored_key_gets_a_note() {
             ("run a.toml", "run ignores `chart`;"),
             ("trace a.toml", "trace ignores `answer` and `chart`;"),
             ("compare a.toml sync=1ms,2ms --no-figures", "compare ignores `answer` and `chart`;"),
-            ("fuzz a.toml --events 100", "fuzz ignores `answer`, `chart` and `seeds`;"),
+            ("fuzz a.toml --events 100", "fuzz ignores `answer` and `chart`;"),
             (
                 "explore a.toml --events 0",
                 "explore ignores `answer`, `chart`, `expect` and `network`;",
@@ -52,10 +52,6 @@ fn an_ignored_key_gets_a_note() {
             ),
             ("run raft nodes=3 curve=true", "run ignores `curve`"),
             ("test gossip curve=true seeds=1", "`curve` is ignored: gossip has no curve"),
-            (
-                "fuzz raft expect=[{split_vote=\"seen\"}] --events 2000",
-                "`test` checks them: split_vote",
-            ),
         ],
     ) {
         desk.says(line, 0, note);

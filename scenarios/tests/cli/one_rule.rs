@@ -21,8 +21,7 @@ fn follows_its_mark(said: &Said) -> bool {
         Some('✗') => (10..=12).contains(&said.code),
         Some('?') => said.code == 20,
         Some(_) => said.code == 0,
-        // A search whose budget has cut its runs short claims no pass.
-        None => said.code == 0 && said.out.contains("has more events"),
+        None => false,
     }
 }
 
@@ -127,6 +126,18 @@ fn a_limit_hides_no_greater_loss_from_a_search() {
 }
 
 #[test]
+fn a_search_first_tests_what_is_written() {
+    check(&[
+        ("fuzz raft crash=3 seeds=2 --events 2000", 11, "never recovers"),
+        ("fuzz cassandra rate=10/s crash=[n0,n1,n2] seeds=1 --events 2000", 11, "synod sweep"),
+        ("fuzz pbft nodes=4 byzantine=2 seeds=5 --events 2000", 10, "synod sweep"),
+        ("fuzz raft crash=3 for=20s duration=24s seeds=2 --events 2000", 20, "UNDECIDED"),
+        ("fuzz raft crash=3 stalled=always seeds=2 --events 300000", 0, "No violation"),
+        ("fuzz raft crash=leader --max-time 1ns", 20, "--max-time ended it"),
+    ]);
+}
+
+#[test]
 fn writes_that_only_a_lost_primary_had_are_lost_without_a_successor_too() {
     let cluster = "patroni nodes=2 synchronous_mode=on voters=apart first_leader=n0 think=1s";
     let faults = "crash=n1 at=10s for=120s crash=n0 at=100s";
@@ -149,6 +160,14 @@ fn a_design_must_be_better_than_a_guess() {
     let line = "compare decision agents=5 competence=50% seeds=30 --no-figures";
     let said = desk(line).synod(&Vec::from_iter(line.split(' ')));
     assert!(said.code != 0 && !said.out.contains("survives every failure"), "{said:?}");
+
+    // With so few questions, the whole interval of the advice must lie above a guess.
+    let line = "compare decision agents=5 competence=75% price=1 --quick --no-figures";
+    let said = desk(line).says(line, 0, "survives every failure");
+    let words = Vec::from_iter(said.out.split_whitespace());
+    let liar = words.windows(5).position(|it| it[1..4] == ["%", "with", "a"]).unwrap();
+    let [share, margin] = [words[liar - 1], words[liar].trim_start_matches('±')];
+    assert!(share.parse::<u32>().unwrap() - margin.parse::<u32>().unwrap() > 50, "{said:?}");
 }
 
 const COMMANDS: [&str; 6] = ["sweep", "test", "run", "compare multi-paxos", "fuzz", "review"];

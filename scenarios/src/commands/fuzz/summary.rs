@@ -12,10 +12,8 @@ use crate::debug::search::necessity::Necessity;
 use crate::debug::search::{Finding, Report, Tally};
 use crate::debug::shrink::{Shrunk, sentence};
 use crate::findings::outcome::with_options;
-use crate::load::expect::{Claim, Share};
 use crate::load::label::with_names;
 use crate::load::point::Point;
-use crate::load::scenario::Scenario;
 use crate::output::screen::{Screen, story};
 
 fn marks(tally: &Tally) -> String {
@@ -117,38 +115,11 @@ pub(super) fn out_of_time(finding: &Finding) -> String {
 }
 
 /// What the result of a search does not cover. `command` repeats the search.
-pub(super) fn notes(scenario: &Scenario, report: &Report, command: &str) -> Vec<String> {
+pub(super) fn notes(report: &Report, command: &str) -> Vec<String> {
     let mut notes = report.replayed.notes.clone();
     for (file, reason) in &report.replayed.invalid {
         let reason = reason.lines().next().unwrap_or_default();
         notes.push(format!("{} was not run: {reason}.", file.display()));
-    }
-
-    // Drawn runs are no sample of the scenario.
-    let mut statistics = Vec::new();
-    for expectation in &scenario.expectations {
-        if matches!(
-            expectation.claim,
-            Claim::Bites { .. }
-                | Claim::Reaches { .. }
-                | Claim::Verdict { share: Share::Between(Some(_), _), .. }
-        ) {
-            statistics.push(expectation.to_string());
-        }
-    }
-    if !statistics.is_empty() {
-        let ignored = clipped(&clean(&statistics.join("; ")), 200);
-        notes.push(format!("Shares of runs are not searched; `test` checks them: {ignored}."));
-    }
-
-    if report.tally.has_cut_scenario() && report.finding.is_none() {
-        notes.push("The scenario as written has more events than these runs had; `test` checks it to its end.".to_owned());
-    }
-    if let Some(reason) = &report.tally.outside {
-        notes.push(format!(
-            "As written, the scenario violates {} outside the fault model, which a search does not count; `shrink` does.",
-            clean(reason)
-        ));
     }
 
     // Beside a bug, harm may be the bug's doing.
@@ -216,11 +187,7 @@ pub(super) fn of(report: &Report, notes: &[String]) -> Screen {
 fn add_coverage(Report { tally, replayed, gaps, .. }: &Report, screen: &mut Screen) {
     let Tally { runs, events, within_model, .. } = tally;
     let other = if replayed.failing.is_empty() { "" } else { " other" };
-    let is_pass = replayed.failing.is_empty()
-        && replayed.invalid.is_empty()
-        && gaps.is_empty()
-        && tally.outside.is_none()
-        && !tally.has_cut_scenario();
+    let is_pass = replayed.failing.is_empty() && gaps.is_empty();
     let (mark, what) = if tally.permitted.values().all(|runs| *runs == 0) {
         ("✓", "violation")
     } else {

@@ -79,6 +79,9 @@ impl Search<'_> {
         } else if runs == 0 && replayed.count == 0 {
             gaps.push("it made no run".to_owned());
         }
+        if !is_test && !replayed.invalid.is_empty() {
+            gaps.push("a saved case could not be run".to_owned());
+        }
         if runs == 0 {
             return gaps;
         }

@@ -12,7 +12,7 @@ use super::machines::FIRST_BOOT;
 use crate::base::key;
 use crate::base::registry;
 use crate::debug::policy::Policy;
-use crate::debug::shrink::{CALL, Failure, cost};
+use crate::debug::shrink::{CALL, cost};
 use crate::load::owed::Tolerated;
 use crate::load::point::Point;
 
@@ -87,8 +87,6 @@ pub(crate) struct Tally {
     pub(crate) skipped: BTreeMap<String, u64>,
     /// In how many runs each text of a known failure was found.
     pub(crate) known: BTreeMap<String, u64>,
-    /// The first failure of the scenario as it is written that lies outside the fault model.
-    pub(crate) outside: Option<String>,
     /// For each kind of fault the runs that have had it, and those in which the kernel saw it take effect.
     tried: BTreeMap<&'static str, u64>,
     struck: BTreeMap<&'static str, u64>,
@@ -100,8 +98,6 @@ pub(crate) struct Tally {
     pub(crate) calm_operations: [u64; 2],
     /// A property that some run has violated by more than a limit accepts, or by an amount that is not known.
     pub(super) beyond_limit: Option<&'static str>,
-    /// For each point whose own schedule was run: whether one of these runs came to its end.
-    is_completed: BTreeMap<usize, bool>,
 }
 
 impl Tally {
@@ -155,11 +151,6 @@ impl Tally {
     pub(super) fn has_covered(&self, kind: &str) -> bool {
         self.reached().get(kind).is_some_and(|runs| *runs > 0)
             || self.tried.get(kind).is_some_and(|runs| *runs >= TRIES_OF_A_KIND)
-    }
-
-    /// Whether the limit on events has cut every run of some point as it is written.
-    pub(crate) fn has_cut_scenario(&self) -> bool {
-        self.is_completed.values().any(|is_completed| !is_completed)
     }
 
     /// Charges a case. One without events costs something too, or a protocol that refuses all would be searched for ever.
@@ -239,17 +230,6 @@ impl Tally {
                 });
                 self.beyond_limit = self.beyond_limit.or((!is_within).then_some(*property));
             }
-        }
-
-        if swarm.is_scripted(case) {
-            *self.is_completed.entry(case.base).or_default() |= outcome.reason != "event_cap";
-        }
-        if case.is_as_written()
-            && let Some(failure) = Failure::of(outcome)
-            && !failure.assumptions_held
-            && !swarm.expects(case, &failure.reason)
-        {
-            self.outside.get_or_insert(failure.reason);
         }
     }
 }
