@@ -415,6 +415,30 @@ commands.read = ["/bin/sh", "key.sh", "{{key}}", "cat {{key}} || :"]
     desk.says(&format!("{line} --no-figures --verify=0%"), 20, "lasted until the run ended");
 }
 
+/// A third of the values belong to a shard that cannot be reached for ten seconds.
+#[test]
+fn a_shard_that_is_down_is_no_pass_without_keys() {
+    let text = r#"start_up = "10ms"
+[[machine]]
+name = "db"
+command = "/bin/sleep 999"
+[client]
+count = 1
+workload = "set"
+commands.add = ["/bin/sh", "add.sh", "{{value}}"]
+commands.read = ["/bin/sh", "-c", "cat values || :"]
+"#;
+    let desk = desk_with("machines-shard", text);
+    let away = "read up _ </proc/uptime\ncase $(($1 % 3)).$up in 0.8641?.*) exit 1;; esac\necho $1 >>values\n";
+    let line = "cluster.toml kill=db at=10s for=10s rate=10/s workload.until=25s seeds=1 rto<5s --no-figures --verify=0%";
+    desk.put("add.sh", away);
+    desk.says(line, 20, "as if a shard were down");
+
+    // All shards are away, but only for a second.
+    desk.put("add.sh", away.replace("0.8641?", "?.86410"));
+    desk.says(line, 0, "Limit met");
+}
+
 #[test]
 #[ignore = "long: needs Python"]
 fn the_example_of_init_passes() {
@@ -585,6 +609,12 @@ fn redis_with_sentinels_loses_writes_in_a_partition() {
     let sweep = "sweep cluster.toml --seeds 0..2 --no-figures";
     desk.says(sweep, 0, "PASS");
     desk.says(&format!("{sweep} partition=db0 for=8s --verify=0%"), 10, "lost");
+
+    // A limit is also tried with clients on the side that the file does not name.
+    let text = desk.text("cluster.toml");
+    desk.put("cluster.toml", text.replace("client_placement = \"both-sides\"", ""));
+    let open = "sweep cluster.toml partition=db0 for=8s rpo=0 seeds=1 --no-figures --verify=0%";
+    desk.says(open, 10, "with client_placement=");
 }
 
 #[test]

@@ -69,6 +69,9 @@ pub trait Programs: Send + Sync {
     /// Returns the nodes that the operations of its clients may name.
     fn asked(&self) -> Vec<NodeId>;
 
+    /// Returns whether those operations name keys, so that the outage of each key is known.
+    fn has_keys(&self) -> bool;
+
     /// Allows this process to execute them, and checks that it can. Until then a run only fails, so that no command
     /// which opens stored results executes anything.
     ///

@@ -56,6 +56,7 @@ pub(super) fn corrected(
                 missed
                     .or_else(|| idle_fault(point, aggregate))
                     .or_else(|| crash_before_start(point, aggregate))
+                    .or_else(|| unseen_shard(limit, point, aggregate))
                     .or_else(|| undrawn_tail(room(limit), stat, point, aggregate))
             }),
             Watched::Availability => min.and_then(|share| {
@@ -126,6 +127,33 @@ fn crash_before_start(point: &Point, aggregate: &Aggregate) -> Option<String> {
     let has_leader = observations(aggregate, FIRST_LEADER).iter().any(|seen| !seen.censored);
     (has_leader && !faults.is_empty() && faults.iter().all(is_early_crash))
         .then(|| "a crash at 0 s comes before the first election: leave out `at`".to_owned())
+}
+
+/// Without keys, any answer ends an outage. A shard that is down then shows only as operations that keep failing.
+fn unseen_shard(limit: f64, point: &Point, aggregate: &Aggregate) -> Option<String> {
+    point.simulation.programs().filter(|programs| !programs.has_keys())?;
+    let width = aggregate.slice_ns as f64 / 1e6;
+    let longest_outage = largest(aggregate, UNAVAILABLE);
+
+    // A stretch of failures has its first and last time, and the length of a total outage with as many failures.
+    let (mut first, mut last, mut as_outage) = (0.0, f64::NEG_INFINITY, 0.0);
+    for (place, slice) in aggregate.timeline().enumerate().filter(|(_, it)| it.ok < it.due) {
+        let time = place as f64 * width;
+        if time - last > (limit / 2.0).max(width) {
+            (first, as_outage) = (time, 0.0);
+        }
+        last = time;
+        as_outage += width * (slice.due - slice.ok) as f64 / slice.due as f64;
+        // Brief outages at drawn times also make a stretch over all runs, but they explain its failures.
+        if last - first > limit && as_outage > longest_outage + width {
+            return Some(format!(
+                "some operations kept failing for more than {}, as if a shard were down: the workload `keys` measures \
+                 the outage of each key",
+                spoken(limit)
+            ));
+        }
+    }
+    None
 }
 
 /// What a crash loses follows from the settings. Other faults lose only the writes that clients make meanwhile.

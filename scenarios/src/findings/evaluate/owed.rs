@@ -1,5 +1,6 @@
 //! Takes back the pass of runs that kept every guarantee, but not what their configuration [owes](crate::load::owed).
 
+use protocols::problem::log::TERMINATION;
 use records::aggregate::{Aggregate, Requests, Tested};
 use records::outage::UNAVAILABLE;
 use sim_core::durability::NO_LOST_WRITE;
@@ -19,9 +20,6 @@ use crate::findings::overload::is_overloaded;
 use crate::findings::samples::observations;
 use crate::load::expect::Claim;
 use crate::load::point::Point;
-
-/// The property that each request is answered.
-const TERMINATION: &str = "termination";
 
 /// Among so few, the failures may be those that were under way when a fault began.
 const FEW_OPERATIONS: u64 = 10;

@@ -389,6 +389,10 @@ impl Programs for Machines {
         self.cluster.asked.clone()
     }
 
+    fn has_keys(&self) -> bool {
+        self.cluster.has_keys()
+    }
+
     fn admit(&self) -> Result<(), String> {
         self.check_programs().map_err(|reason| secrets::masked(&reason))
     }

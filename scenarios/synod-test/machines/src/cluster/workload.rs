@@ -53,6 +53,11 @@ pub(super) enum Answer {
 }
 
 impl Cluster {
+    pub(super) fn has_keys(&self) -> bool {
+        let workload = self.keys.client.as_ref().map(|client| client.workload);
+        matches!(workload, Some(Workload::Register | Workload::Keys | Workload::Append))
+    }
+
     /// The key with which a request of the load begins, if its workload has several.
     pub(crate) fn first_key(&self, asked: Asked) -> Option<u32> {
         let client = self.keys.client.as_ref().filter(|client| client.key_count() > 1)?;
