@@ -73,6 +73,7 @@ impl Store {
         Ok(Self { state: Arc::new(Mutex::new(state)), syncs })
     }
 
+    #[expect(clippy::result_large_err, reason = "openraft chooses the type of the error")]
     async fn write(&self, write: Write) -> Disk<()> {
         let stored = async {
             let mut file = fs::File::options().append(true).open("log").await?;
