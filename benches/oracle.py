@@ -1,11 +1,12 @@
 """Shows whether two builds of Synod behave alike. A change that only moves code must give no difference.
 
-    python3 benches/oracle.py record OLD_SYNOD before.json
+    python3 benches/oracle.py record OLD_SYNOD before.json [WORD]
     python3 benches/oracle.py compare NEW_SYNOD before.json [WORD]
 
-The commands are the catalogue, the released vocabulary, the help, and the literal lines of the manual and the tests. Each
-runs in an empty folder. Its exit code, both streams and the text files that it writes are compared. With WORD, only the
-commands that contain it run.
+The single commands are the catalogue, the released vocabulary, the help, and the literal lines of the manual and the tests.
+The scripts below add what takes longer: searches, curves, machines, jobs and their stories. Each command or script runs in
+an empty folder. Its exit code, its output and the text files that it writes are compared. With WORD, only those that contain
+it run, such as "script jobs".
 """
 
 import difflib
@@ -25,10 +26,59 @@ ROOT = Path(__file__).resolve().parent.parent
 RECORD_SECONDS = 1.0
 COMPARE_SECONDS = 30.0
 
-# These start other programs, or end by the clock.
+# No script should take so long.
+SCRIPT_SECONDS = 600.0
+
+# These start other programs, or end by the clock. The scripts have some that repeat.
 LEFT_OUT = re.compile(r"--max-time|--dry-run|^(job|go|maelstrom|fuzz|curve)\b.* (?!.*--help)|\bprogram\b")
 
-KEPT_FILES = ("*.toml", "runs.csv", "compare.csv", "plan.json")
+KEPT_FILES = ("*.toml", "runs.csv", "compare.csv", "plan.json", "story.txt", "*.jsonl", "*.log")
+
+# A job that retries at once, and for too long.
+JOB = """cat >job.py <<'END'
+import json, os, urllib.request
+body = json.dumps({"model": "small", "messages": [{"role": "user", "content": "Hello"}]}).encode()
+request = urllib.request.Request(os.environ["OPENAI_BASE_URL"] + "/chat/completions", body, {"Content-Type": "application/json"})
+for attempt in range(9):
+    try:
+        print(json.load(urllib.request.urlopen(request, timeout=60))["choices"][0]["message"]["content"])
+        break
+    except Exception as error:
+        print(type(error).__name__)
+END"""
+
+# Lines of the shell, by the name of their script.
+SCRIPTS = {
+    "script searches of protocols": [
+        f"synod fuzz {protocol} --seed 7 --events 400000 --format json"
+        for protocol in ["raft", "pbft", "hotstuff", "quorum-store", "swim", "voting", "sentinel"]
+    ],
+    "script searches with findings": [
+        "synod fuzz kafka kafka.acks=1 no_lost_write=holds --events 400000 -o kept",
+        "synod fuzz quorum-store nodes=3 read_quorum=1 write_quorum=1 regularity=holds --events 400000 -o kept",
+        "synod test kept",
+    ],
+    "script curves": ["synod curve raft hotstuff nodes=4 payload=512B uplink=10Mbit --quick --no-figures --no-extra-runs"],
+    "script machines that pass": [
+        "synod init",
+        "synod test cluster.toml --seeds 0..6",
+        "synod sweep cluster.toml kill=store for=1s --seeds 0..1 --no-figures",
+        "synod trace cluster.toml kill=store for=1s --seed 0 --all",
+    ],
+    "script machines that fail": ["synod init", """sed -i '/sync("value.new")/d' server.py""", "synod test cluster.toml --seeds 0..6"],
+    "script jobs": [
+        JOB,
+        "synod job --most-calls 4 --save job.toml -- /usr/bin/python3 job.py",
+        "synod test job.toml job.most_calls=50 --seeds 0..12",
+    ],
+    "script stories": [
+        "synod trace pbft nodes=4 byzantine=2 -v",
+        "synod trace raft crash=leader --seed 0 -v",
+        "synod trace sentinel partition=leader for=40s rate=2/s --seed 0",
+        "synod shrink voting/two-liars-split --tries 60 -o small.toml",
+        "synod trace small.toml",
+    ],
+}
 
 Record = dict[str, str]
 
@@ -87,39 +137,50 @@ def cheaper(words: list[str]) -> list[str]:
     return words + flags + ([] if any("seeds" in word for word in words) else ["--seeds=0..2"])
 
 
-def run(program: Path, words: list[str], seconds: float) -> str | None:
-    """Returns all that a command leaves, or None if it takes too long."""
-    with tempfile.TemporaryDirectory() as folder:
-        environment = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8", "HOME": folder}
+def run(program: Path, line: str, seconds: float) -> str | None:
+    """Returns all that a command or a script leaves, or None if it takes too long."""
+    with tempfile.TemporaryDirectory() as parent:
+        # The program names itself in its output.
+        (Path(parent) / "synod").symlink_to(program)
+        folder = Path(parent) / "work"
+        folder.mkdir()
+        environment = {"PATH": f"{parent}:{os.environ['PATH']}", "LANG": "C.UTF-8", "HOME": str(folder)}
+
+        if line in SCRIPTS:
+            # A long command reports its progress by the clock, on the standard error.
+            script = "".join(f'{{\n{command}\n}} 2>/dev/null; echo "exit $?"\n' for command in SCRIPTS[line])
+            words, seconds = ["sh", "-c", script], SCRIPT_SECONDS
+        else:
+            words = ["synod", *shlex.split(line)]
         try:
             done = subprocess.run(
-                ["synod", *words], executable=program, cwd=folder, env=environment,
-                stdin=subprocess.DEVNULL, capture_output=True, timeout=seconds, check=False,
+                words, cwd=folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, timeout=seconds, check=False
             )
         except subprocess.TimeoutExpired:
             return None
 
         text = f"exit {done.returncode}\n" + (done.stdout + b"--- stderr\n" + done.stderr).decode(errors="replace")
         for pattern in KEPT_FILES:
-            for file in sorted(Path(folder).rglob(pattern)):
+            for file in sorted(folder.rglob(pattern)):
                 text += f"--- {file.relative_to(folder)}\n{file.read_text(errors='replace')}"
-        return text.replace(folder, ".")
+        return text.replace(str(folder), ".")
 
 
 def run_all(program: Path, lines: list[str], seconds: float) -> Record:
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        texts = pool.map(lambda line: run(program, shlex.split(line), seconds), lines)
+        texts = pool.map(lambda line: run(program, line, seconds), lines)
         return {line: text for line, text in zip(lines, texts, strict=True) if text is not None}
 
 
-def record(program: Path, file: Path) -> int:
+def record(program: Path, file: Path, word: str) -> int:
     commands = catalogue(program) + vocabulary() + interface(program) + literal_lines()
     lines = sorted({shlex.join(cheaper(words)) for words in commands if not LEFT_OUT.search(" ".join(words))})
+    lines = [line for line in [*SCRIPTS, *lines] if word in line]
     texts = run_all(program, lines, RECORD_SECONDS)
 
     file.write_text(json.dumps(texts))
     print(f"recorded {len(texts)} commands; {len(lines) - len(texts)} took longer than {RECORD_SECONDS} s")
-    return 0
+    return 0 if all(line in texts for line in lines if line in SCRIPTS) else 1
 
 
 def compare(program: Path, file: Path, word: str) -> int:
@@ -129,7 +190,7 @@ def compare(program: Path, file: Path, word: str) -> int:
     different = [line for line, text in before.items() if after.get(line) != text]
     for line in different:
         difference = difflib.unified_diff(before[line].splitlines(), after.get(line, "no end").splitlines(), n=0, lineterm="")
-        print(f"$ synod {line}", *[it for it in difference if not it.startswith("@@")][2:22], sep="\n")
+        print(line if line in SCRIPTS else f"$ synod {line}", *[it for it in difference if not it.startswith("@@")][2:22], sep="\n")
 
     print(f"{len(different)} of {len(before)} commands differ")
     return 1 if different or not before else 0
@@ -137,8 +198,8 @@ def compare(program: Path, file: Path, word: str) -> int:
 
 def main() -> int:
     match sys.argv[1:]:
-        case ["record", program, file]:
-            return record(Path(program).resolve(), Path(file))
+        case ["record", program, file, *words] if len(words) < 2:
+            return record(Path(program).resolve(), Path(file), "".join(words))
         case ["compare", program, file, *words] if len(words) < 2:
             return compare(Path(program).resolve(), Path(file), "".join(words))
         case _:
