@@ -90,8 +90,6 @@ pub mod security;
 pub mod coordination;
 #[cfg(feature = "built-in")]
 pub mod validation;
-#[cfg(feature = "built-in")]
-mod renamed;
 
 // They are a crate of their own, so that a change in a protocol does not compile them again.
 #[doc(inline)]

@@ -99,7 +99,7 @@ fn answer(words: Vec<OsString>) -> u8 {
 }
 
 /// Sets up this process for a command, and returns its terminal.
-pub(crate) fn prepare(invocation: &Invocation) -> Terminal {
+fn prepare(invocation: &Invocation) -> Terminal {
     match invocation.color {
         Color::Auto => anstream::ColorChoice::Auto,
         Color::Always => anstream::ColorChoice::Always,

@@ -4,6 +4,6 @@ use std::process::ExitCode;
 
 fn main() -> ExitCode {
     #[cfg(feature = "machines")]
-    scenarios::install_machines(machines::entry(scenarios::command::check::judge));
+    scenarios::install_machines(machines::entry(scenarios::judge));
     scenarios::main_with(&[protocols::REGISTRY])
 }

@@ -43,9 +43,8 @@ fn modules(list: &str) -> Vec<String> {
 /// The folders of a crate whose modules stand in groups, each with its modules.
 fn families(sources: &BTreeMap<String, String>, krate: &str) -> Vec<(String, Vec<String>)> {
     let families = modules(&sources[&format!("{krate}/src/lib.rs")]);
-    let families = families.into_iter().filter(|family| family != ALIASES);
     let of_family = |family: &String| modules(&sources[&format!("{krate}/src/{family}/mod.rs")]);
-    families.map(|family| (family.clone(), of_family(&family))).collect()
+    families.into_iter().map(|family| (family.clone(), of_family(&family))).collect()
 }
 
 /// The code of a file, with its imports by `super` written from the root of the crate.
@@ -122,9 +121,6 @@ fn a_path_names_its_folder() {
 /// Crates within the folder of another one, which their own rules hold for too.
 const NESTED: [&str; 2] = ["protocols/problems", "reports/records"];
 
-/// Where the old names of a crate stand: they lead to modules of every kind, and any may show its own.
-const ALIASES: &str = "renamed";
-
 #[test]
 fn crates_import_in_the_order_of_their_root() {
     let sources = sources();
@@ -149,7 +145,7 @@ fn crates_import_in_the_order_of_their_root() {
             let code = source.split("#[cfg(test)]\nmod tests").next().expect("a file");
             for import in imports(name, code) {
                 assert!(
-                    import == ALIASES || !order[place + 1..].contains(&import),
+                    !order[place + 1..].contains(&import),
                     "{name} imports `{import}`, which lib.rs lists below `{module}`"
                 );
             }
@@ -242,7 +238,8 @@ fn nothing_is_left_over() {
         _ => format!("{start}X"),
     });
     let macros = ["dbg", "todo", "unimplemented"].map(|name| format!("{name}!("));
-    let attributes = [format!("#[{}", "allow")];
+    // A name that the manual does not show is changed, and gets no alias.
+    let attributes = ["allow", "deprecated"].map(|name| format!("#[{name}"));
     for (name, source) in sources() {
         for leftover in leftovers.iter().chain(&macros).chain(&attributes) {
             assert!(!source.contains(leftover), "{name} contains `{leftover}`");
@@ -442,18 +439,8 @@ fn each_key_is_declared_once() {
     }
 }
 
-#[test]
-fn nothing_imports_the_released_command_line() {
-    for (path, code) in code_of_scenarios() {
-        let may_import = path.starts_with("compat/") || path == "lib.rs";
-        for name in ["compat::", "crate::cli::", "crate::command::"] {
-            assert!(may_import || !code.contains(name), "{path} uses `{name}`");
-        }
-    }
-}
-
 /// A new fact about a protocol is a field of its `Description`, so this may only fall.
-const MEMBERS_OF_PROTOCOL: usize = 78;
+const MEMBERS_OF_PROTOCOL: usize = 66;
 
 #[test]
 fn the_trait_of_protocols_gets_no_further_member() {

@@ -5,4 +5,3 @@
 
 pub mod algorithms;
 pub mod problem;
-mod renamed;

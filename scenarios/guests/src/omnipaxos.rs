@@ -12,8 +12,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::NoInvariants;
 use sim_core::foreign::Foreign;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
-use sim_core::protocol::{Context, Contract, Premises, Protocol, Stored};
+use sim_core::protocol::{Context, Contract, Description, Protocol, Stored};
 use sim_core::rising::{Readings, RisingNumber, Scope};
 use sim_core::time::{Duration, DurationRange};
 
@@ -95,8 +96,10 @@ impl Protocol for Server {
         log::contract(cluster)
     }
 
-    fn premises(_: &Config) -> Premises {
-        Premises { in_order: true, ..Premises::default() }
+    fn describe(_: &Config, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+        description.premises.in_order = true;
+        description
     }
 
     fn boot(stored: &[Stored<Batch>], ctx: &mut Context<'_, Self>) -> Self {

@@ -27,7 +27,6 @@ pub use super::failure::Failure;
 use super::outcome::with_options;
 use super::quoted;
 use super::shown::Shown;
-pub use crate::renamed::failures::*;
 
 /// How many failures are kept and told.
 const KEPT: usize = 5;

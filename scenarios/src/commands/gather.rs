@@ -32,7 +32,6 @@ use super::failures::{Failure, Failures};
 use super::made_on::Record;
 use super::manifest::{Ending, Manifest};
 use super::tables::{Rows, Tables};
-pub use crate::renamed::gather::*;
 
 /// What is to be gathered, and where.
 pub struct SweepJob<'a> {

@@ -148,7 +148,7 @@ pub(crate) enum Command {
 }
 
 /// The definition for clap, under the name of this program.
-pub(crate) fn definition() -> clap::Command {
+pub fn definition() -> clap::Command {
     let program = registry::program();
     help::shortened(examples::add_to(Invocation::command())).name(program).bin_name(program)
 }

@@ -21,8 +21,6 @@ use crate::load::expect::Stat;
 use crate::load::point::{Point, at};
 use crate::load::question::is_latency;
 use crate::load::tolerance::Tolerance;
-#[cfg(feature = "command-line")]
-pub use crate::renamed::comparison::*;
 use crate::runs::plan::Plan;
 
 /// One side of a comparison.

@@ -8,8 +8,6 @@ use std::collections::BTreeMap;
 use sim_core::outcome::{Measure, Outcome, Verdict};
 
 use crate::load::expect::{Claim, Share};
-#[cfg(feature = "command-line")]
-pub use crate::renamed::evidence::*;
 
 /// Seeds that are kept of each sort.
 const KEPT: usize = 5;

@@ -6,5 +6,3 @@ pub use crate::load::catalog::Find;
 pub use crate::load::draft::LayerError;
 pub use crate::load::draft::file::{Chain, extended, unify_names};
 pub use crate::load::draft::scenario::{apply_profile, apply_set, key_of};
-#[cfg(feature = "command-line")]
-pub use crate::renamed::layers::*;

@@ -130,12 +130,6 @@ pub fn words(metric: &str) -> String {
     }
 }
 
-/// The old path of [`kind_of_answer`](crate::base::registry::kind_of_answer).
-#[deprecated = "moved to `registry::kind_of_answer`"]
-pub fn kind_of_answer(problem: &str) -> &str {
-    crate::base::registry::kind_of_answer(problem)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

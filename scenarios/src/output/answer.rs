@@ -30,7 +30,6 @@ use crate::load::label::with_protocol;
 pub use crate::load::label::{label, protocol_name};
 use crate::load::question::plain_words;
 use crate::output::outcome::{Mark, sentence, template};
-pub use crate::renamed::answer::*;
 use crate::runs::plan::Plan;
 
 /// The most items that a sentence names.

@@ -21,7 +21,6 @@ use crate::runs::results::{ENGINE, Folder, MANIFEST, SCHEMA, pretty};
 use crate::runs::shard::Shard;
 use crate::runs::table::class_word;
 
-pub use crate::renamed::manifest::*;
 use crate::runs::precision::{Adaptive, Precision};
 
 /// One judged expectation.

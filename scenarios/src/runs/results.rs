@@ -18,8 +18,6 @@ use sim_core::digest::Digest;
 use crate::base::error::Error;
 use crate::base::pool::in_order;
 pub use crate::base::values::pretty;
-#[cfg(feature = "command-line")]
-pub use crate::renamed::results::*;
 use crate::runs::plan::Plan;
 
 /// The name of this build, for people who ask what made a result: what `SYNOD_VERSION` was when it

@@ -13,8 +13,6 @@ use sim_core::outcome::Outcome;
 use sim_core::progress::Probe;
 
 use crate::base::error::Error;
-#[cfg(feature = "command-line")]
-pub use crate::renamed::sweep::*;
 use crate::runs::codec;
 use crate::runs::plan::Plan;
 use crate::runs::run_log::Kept;

@@ -272,7 +272,7 @@ fn line_of_manual(typed: &str) -> Option<Vec<String>> {
             line.push(word);
         }
     }
-    match scenarios::cli::command().find_subcommand(&line[0]) {
+    match scenarios::definition().find_subcommand(&line[0]) {
         None if line[0] != "help" => line.insert(0, "sweep".to_owned()),
         // The coordinators of a job are several scenarios, which no file holds.
         _ if line[0] == "compare" && ["decision", "shared-state"].contains(&line[1].as_str()) => {

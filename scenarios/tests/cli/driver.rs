@@ -132,7 +132,7 @@ impl Desk {
 
     /// The flags that spare a command line its figures, its extra runs and its repeated runs.
     fn savings(&self, arguments: &[&str]) -> Vec<&'static str> {
-        static PROGRAM: LazyLock<clap::Command> = LazyLock::new(scenarios::cli::command);
+        static PROGRAM: LazyLock<clap::Command> = LazyLock::new(scenarios::definition);
         let has = |flag: &str| arguments.iter().any(|word| word.split('=').next() == Some(flag));
         let Some(first) = arguments.first().filter(|first| !first.starts_with('-')) else {
             return Vec::new();

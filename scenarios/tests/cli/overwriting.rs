@@ -64,7 +64,7 @@ fn desk(name: &str) -> Desk {
 #[test]
 fn every_option_with_a_path_is_tried() {
     let mut options = BTreeSet::new();
-    for command in scenarios::cli::command().get_subcommands() {
+    for command in scenarios::definition().get_subcommands() {
         for argument in command.get_arguments() {
             let values = argument.get_value_names().unwrap_or_default();
             let has_path = values.iter().any(|name| name == "FILE" || name == "DIR");

@@ -7,7 +7,7 @@ use sampling::{is_whole_range, sample};
 use scenarios::plan::Plan;
 use scenarios::point::{inline, plain};
 use scenarios::scenario::{self, Overrides, Scenario};
-use scenarios::{catalog, command, results, shrink};
+use scenarios::{catalog, results, shrink};
 use serde_json::Value as Json;
 
 use crate::driver::{Desk, input};
@@ -51,7 +51,7 @@ fn files_of_the_catalogue_load() {
         let set = Vec::from_iter(is_drawn(text).then(|| "sweep.draw=1".to_owned()));
         let few = Overrides { set, over: Vec::new(), profile: Some("ci".to_owned()) };
         let original = plan(load(&format!("catalog:{name}"), &few));
-        let again = plan(read(&name, &command::explain::resolved(&original, 0)));
+        let again = plan(read(&name, &scenarios::resolved(&original, 0)));
         assert_eq!(results::id(&again), results::id(&original), "{name}");
         assert_eq!(again.cells, original.cells, "{name}");
         assert_eq!(again.seeds, original.seeds, "{name}");

@@ -11,9 +11,6 @@ pub use crate::checking::obligations::{End, Witness};
 use crate::values::id::{Incarnation, NodeId, NodeSet};
 use crate::values::time::Time;
 
-#[expect(deprecated, reason = "programs may use the old names")]
-pub use crate::renamed::Unwatched;
-
 /// A violated property or invariant, with evidence.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Violation {

@@ -105,10 +105,7 @@ pub trait Gauge<Q, I>: Send {
     fn expect_faults(&mut self) {}
 
     /// Receives the network traffic of the run, before `conclude`.
-    #[expect(deprecated, reason = "authors may have written the old method")]
-    fn record_traffic(&mut self, traffic: Traffic) {
-        self.weigh(traffic);
-    }
+    fn record_traffic(&mut self, _traffic: Traffic) {}
 
     /// Receives what the kernel counted, before `conclude`. Runs of the third edition and earlier omit this call.
     fn record_totals(&mut self, _totals: &Totals) {}
@@ -152,11 +149,6 @@ pub trait Gauge<Q, I>: Send {
 
     /// Returns the metrics at the end of the run.
     fn conclude(&mut self, end: &End) -> Reading;
-
-    /// The old name of [`record_traffic`](Self::record_traffic).
-    #[doc(hidden)]
-    #[deprecated = "renamed to `record_traffic`"]
-    fn weigh(&mut self, _traffic: Traffic) {}
 }
 
 /// What the kernel knows of the measured part of a run.

@@ -22,7 +22,6 @@ use crate::values::map::SortedMap;
 use crate::values::order::Order as _;
 use crate::values::time::Time;
 
-pub use crate::renamed::linearizability::*;
 pub use numbered::{Effect, Numbered};
 pub use specification::{
     Access, ByKey, CasOp, CasRegister, CasResult, KeyValue, Lock, LockOp, Queue, QueueOp,

@@ -26,7 +26,6 @@ use crate::checking::checker::Witness;
 use crate::values::id::{ClientId, OpId};
 use crate::values::time::Time;
 
-pub use crate::renamed::session::*;
 use order::{Floor, Force, Values};
 
 /// A session guarantee (Terry et al. 1994, section 3).

@@ -19,9 +19,6 @@ use crate::values::notation::vocabulary;
 use crate::values::rng::{Key, Random as _, Ratio};
 use crate::values::time::{Duration, Time};
 
-#[expect(deprecated, reason = "programs may use the old names")]
-pub use crate::renamed::{Conduct, Scene, Speech};
-
 vocabulary! {
     /// Attack strategy of a corrupted node.
     pub enum Strategy {

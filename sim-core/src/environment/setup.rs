@@ -22,9 +22,6 @@ use crate::values::time::Duration;
 
 pub use network::{Bandwidth, Bursts, InFlight, LinkSpec, NetworkSpec, Reordering, region_of};
 
-#[expect(deprecated, reason = "programs may use the old names")]
-pub use crate::renamed::{Complaint, Judges};
-
 /// The set-up of an experiment: everything but the protocol's configuration and the seed.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Setup {

@@ -26,9 +26,6 @@ use crate::values::packed::Packing;
 use crate::values::rng::{ChaCha, Key};
 use crate::values::time::{Duration, DurationRange, Time};
 
-#[expect(deprecated, reason = "programs may use the old names")]
-pub use crate::renamed::Material;
-
 /// A problem that protocols solve: its requests, indications, workload and properties.
 pub trait Problem: Sized + Send + 'static {
     /// The name of the problem.
@@ -45,9 +42,8 @@ pub trait Problem: Sized + Send + 'static {
     /// Returns the default workload.
     fn workload(cluster: Cluster) -> Workload;
     /// Returns the error of an invalid load for this cluster, as `(key, reason)`.
-    #[expect(deprecated, reason = "authors may have written the old method")]
-    fn load_error(load: &Self::Load, cluster: Cluster) -> Option<(&'static str, String)> {
-        Self::objection(load, cluster)
+    fn load_error(_load: &Self::Load, _cluster: Cluster) -> Option<(&'static str, String)> {
+        None
     }
     /// Returns the load of one run, with the random choices that all clients share. Each client
     /// makes its own choices itself.
@@ -177,9 +173,8 @@ pub trait Problem: Sized + Send + 'static {
     /// Whether the indication is ground truth about the attack, and enters the history although the
     /// node is corrupt: its attempts and what it learned, for checkers and metrics. All other
     /// indications of corrupt nodes are ignored.
-    #[expect(deprecated, reason = "authors may have written the old method")]
-    fn is_adversary_ground_truth(indication: &Self::Indication) -> bool {
-        Self::is_confession(indication)
+    fn is_adversary_ground_truth(_indication: &Self::Indication) -> bool {
+        false
     }
     /// The names of all properties that define the problem.
     const PROPERTIES: &'static [&'static str];
@@ -219,27 +214,7 @@ pub trait Problem: Sized + Send + 'static {
     }
     /// Returns the report of one run, including the protocol's sections; empty for problems without
     /// a report.
-    #[expect(deprecated, reason = "authors may have written the old method")]
-    fn report(run: ReportInput<'_, Self>) -> Vec<Section> {
-        Self::record(run)
-    }
-
-    /// The old name of [`load_error`](Self::load_error).
-    #[doc(hidden)]
-    #[deprecated = "renamed to `load_error`"]
-    fn objection(_load: &Self::Load, _cluster: Cluster) -> Option<(&'static str, String)> {
-        None
-    }
-    /// The old name of [`is_adversary_ground_truth`](Self::is_adversary_ground_truth).
-    #[doc(hidden)]
-    #[deprecated = "renamed to `is_adversary_ground_truth`"]
-    fn is_confession(_indication: &Self::Indication) -> bool {
-        false
-    }
-    /// The old name of [`report`](Self::report).
-    #[doc(hidden)]
-    #[deprecated = "renamed to `report`"]
-    fn record(_run: ReportInput<'_, Self>) -> Vec<Section> {
+    fn report(_run: ReportInput<'_, Self>) -> Vec<Section> {
         Vec::new()
     }
 }

@@ -22,12 +22,9 @@ use crate::checking::report::Section;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::machine::MachineEvent;
 use crate::interface::message::{Message, Record};
-use crate::interface::pacing::Pacing;
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::rising::{Readings, RisingNumber};
-#[expect(deprecated, reason = "programs may name it here")]
-pub use crate::renamed::Objection;
 use crate::values::extras::{ExtraKeys, Extras};
 use crate::values::id::{Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::Ratio;
@@ -242,9 +239,8 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     }
 
     /// Returns the errors of this configuration for this cluster, each with the key in question.
-    #[expect(deprecated, reason = "authors may have written the old method")]
-    fn config_errors(config: &Self::Config, cluster: Cluster) -> Vec<ConfigError> {
-        Self::objections(config, cluster).into_iter().map(ConfigError::from).collect()
+    fn config_errors(_config: &Self::Config, _cluster: Cluster) -> Vec<ConfigError> {
+        Vec::new()
     }
     /// Returns the errors of the [additional keys](Self::EXTRA_KEYS) with this configuration.
     fn extra_errors(_config: &Self::Config, _extras: &Extras) -> Vec<ConfigError> {
@@ -262,9 +258,8 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     }
     /// Returns the error of a workload that this configuration does not support, as a key of
     /// `[workload]` and the reason; such a scenario is not run.
-    #[expect(deprecated, reason = "authors may have written the old method")]
-    fn load_error(config: &Self::Config, load: &Load<Self>) -> Option<(&'static str, String)> {
-        Self::load_objection(config, load)
+    fn load_error(_config: &Self::Config, _load: &Load<Self>) -> Option<(&'static str, String)> {
+        None
     }
     /// Returns why this configuration does not support a request that a scenario lists; such a
     /// scenario is not run.
@@ -308,9 +303,12 @@ pub trait Protocol: Sized + Debug + Send + 'static {
 
     /// Returns the protocol's sections for the report of a run, from the correct nodes that are up
     /// at its end.
-    #[expect(deprecated, reason = "authors may have written the old method")]
-    fn report(config: &Self::Config, cluster: Cluster, nodes: &[(NodeId, Self)]) -> Vec<Section> {
-        Self::minutes(config, cluster, nodes)
+    fn report(
+        _config: &Self::Config,
+        _cluster: Cluster,
+        _nodes: &[(NodeId, Self)],
+    ) -> Vec<Section> {
+        Vec::new()
     }
     /// Returns a digest of the state for comparisons; `None` if there is none. A state with `Hash`
     /// gives it in one line: `Some(Digest::of(self))`.
@@ -334,75 +332,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
 
     /// Returns the monitor of the protocol's invariants, for one run.
     fn monitor(config: &Self::Config, cluster: Cluster) -> Self::Monitor;
-
-    /// An older way to give [`Description::premises`].
-    fn premises(config: &Self::Config) -> Premises {
-        Description::<Self>::without_extras(config).premises
-    }
-    /// An older way to give [`Description::implied_timeout`].
-    fn implied_timeout(config: &Self::Config) -> Option<Duration> {
-        Description::<Self>::without_extras(config).implied_timeout
-    }
-    /// An older way to give [`Description::implied_timeout`].
-    fn implied_timeout_with(config: &Self::Config, extras: &Extras) -> Option<Duration> {
-        let plain = Description::<Self>::without_extras(config).implied_timeout;
-        description::overridden(
-            Self::implied_timeout(config),
-            plain,
-            Self::describe(config, extras).implied_timeout,
-        )
-    }
-    /// An older way to give [`Description::pacing`].
-    fn pacing(config: &Self::Config, extras: &Extras) -> Option<Pacing> {
-        Self::describe(config, extras).pacing
-    }
-    /// An older way to give [`Description::clock_offset_for_liveness`].
-    fn clock_offset_for_liveness(config: &Self::Config, extras: &Extras) -> Option<Duration> {
-        Self::describe(config, extras).clock_offset_for_liveness
-    }
-    /// An older way to give [`Description::signing`].
-    fn signing(config: &Self::Config) -> Option<&'static str> {
-        Description::<Self>::without_extras(config).signing
-    }
-    /// An older way to give [`Description::clients_keep_connections`].
-    fn clients_keep_connections(config: &Self::Config, extras: &Extras) -> bool {
-        Self::describe(config, extras).clients_keep_connections
-    }
-    /// An older way to give [`Description::clients_reach_both_sides`].
-    fn clients_reach_both_sides(config: &Self::Config) -> bool {
-        Description::<Self>::without_extras(config).clients_reach_both_sides
-    }
-    /// An older way to give [`Description::deploys_gracefully`].
-    fn deploys_gracefully(config: &Self::Config) -> bool {
-        Description::<Self>::without_extras(config).deploys_gracefully
-    }
-
-    /// The old name of [`config_errors`](Self::config_errors).
-    #[doc(hidden)]
-    #[deprecated = "renamed to `config_errors`, with a path in each error"]
-    #[expect(deprecated, reason = "its type is as old")]
-    fn objections(_config: &Self::Config, _cluster: Cluster) -> Vec<Objection> {
-        Vec::new()
-    }
-    /// The old name of [`load_error`](Self::load_error).
-    #[doc(hidden)]
-    #[deprecated = "renamed to `load_error`"]
-    fn load_objection(
-        _config: &Self::Config,
-        _load: &Load<Self>,
-    ) -> Option<(&'static str, String)> {
-        None
-    }
-    /// The old name of [`report`](Self::report).
-    #[doc(hidden)]
-    #[deprecated = "renamed to `report`"]
-    fn minutes(
-        _config: &Self::Config,
-        _cluster: Cluster,
-        _nodes: &[(NodeId, Self)],
-    ) -> Vec<Section> {
-        Vec::new()
-    }
 }
 
 /// What the quorum groups of a protocol follow from.

@@ -22,7 +22,6 @@ use crate::interface::erased::{
 };
 use crate::interface::message::{Message as _, Record as _, Stored};
 use crate::interface::problem::{Answer, Problem, Promise};
-use crate::interface::protocol::Description;
 use crate::interface::protocol::audit::{Answered, RestartCheck, StepCheck};
 use crate::interface::protocol::{Context, Contract, Protocol, Stores};
 use crate::interface::quorum_group::QuorumGroup;
@@ -248,7 +247,7 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
 
 impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
     fn facts(&self, extras: &Extras) -> Facts {
-        let description = Description::<P>::of(&self.config, extras);
+        let description = P::describe(&self.config, extras);
         Facts {
             messages: P::Message::KINDS,
             records: P::Record::KINDS,

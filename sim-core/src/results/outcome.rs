@@ -13,9 +13,6 @@ use crate::values::time::{Duration, Time};
 
 pub use crate::checking::gauge::{Measure, Metric};
 
-#[expect(deprecated, reason = "programs may use the old names")]
-pub use crate::renamed::{Breach, StrikeRecord};
-
 /// Verdict of a run.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Verdict {

@@ -23,7 +23,6 @@ use crate::interface::pacing::Pacing;
 use crate::interface::placement::Placement;
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::process::Process;
-use crate::interface::protocol::Description;
 use crate::interface::protocol::{Contract, History, Mutant, Premises, Preset, Protocol};
 use crate::interface::rising::RisingNumber;
 use crate::interface::workload::{GivenOperation, Pace, Workload};
@@ -87,9 +86,9 @@ pub trait Simulation: Send + Sync {
     }
     /// Runs the experiment, and also returns the trace and the report; the report is empty for
     /// problems without one.
-    #[expect(deprecated, reason = "authors may have written the old method")]
     fn report(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-        self.record(seed)
+        let (outcome, trace) = self.trace(seed);
+        (outcome, trace, Vec::new())
     }
     /// The same without the trace, which takes much memory where values are long.
     fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {
@@ -135,7 +134,7 @@ pub trait Simulation: Send + Sync {
     fn has_fixed_tolerance(&self) -> bool {
         true
     }
-    /// Returns [how the protocol paces its leaders](Description::pacing).
+    /// Returns [how the protocol paces its leaders](crate::protocol::Description::pacing).
     fn pacing(&self) -> Option<Pacing> {
         None
     }
@@ -143,7 +142,7 @@ pub trait Simulation: Send + Sync {
     fn message_kinds(&self) -> Option<&'static [&'static str]> {
         None
     }
-    /// Returns [what is charged as a signature](Description::signing).
+    /// Returns [what is charged as a signature](crate::protocol::Description::signing).
     fn signing(&self) -> Option<&'static str> {
         None
     }
@@ -158,7 +157,7 @@ pub trait Simulation: Send + Sync {
     fn quorum_size(&self) -> Option<u32> {
         None
     }
-    /// Returns the [timeout that follows from the settings](Description::implied_timeout).
+    /// Returns the [timeout that follows from the settings](crate::protocol::Description::implied_timeout).
     fn implied_timeout(&self) -> Option<Duration> {
         None
     }
@@ -221,22 +220,7 @@ pub trait Simulation: Send + Sync {
         Vec::new()
     }
     /// Returns the configuration errors, without running anything.
-    #[expect(deprecated, reason = "authors may have written the old method")]
     fn config_errors(&self) -> Vec<ConfigError> {
-        self.complaints()
-    }
-
-    /// The old name of [`report`](Self::report).
-    #[doc(hidden)]
-    #[deprecated = "renamed to `report`"]
-    fn record(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-        let (outcome, trace) = self.trace(seed);
-        (outcome, trace, Vec::new())
-    }
-    /// The old name of [`config_errors`](Self::config_errors).
-    #[doc(hidden)]
-    #[deprecated = "renamed to `config_errors`"]
-    fn complaints(&self) -> Vec<ConfigError> {
         Vec::new()
     }
 }
@@ -480,10 +464,6 @@ macro_rules! simulate {
             runs::sections((self.experiment(), &self.extras()), seed)
         }
 
-        fn record(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-            self.report(seed)
-        }
-
         fn workload(&self) -> &Workload {
             &self.experiment().workload
         }
@@ -504,11 +484,11 @@ macro_rules! simulate {
         }
 
         fn implied_timeout(&self) -> Option<Duration> {
-            Description::<P>::of(&self.experiment().config, &self.extras()).implied_timeout
+            P::describe(&self.experiment().config, &self.extras()).implied_timeout
         }
 
         fn pacing(&self) -> Option<Pacing> {
-            Description::<P>::of(&self.experiment().config, &self.extras()).pacing
+            P::describe(&self.experiment().config, &self.extras()).pacing
         }
 
         fn message_kinds(&self) -> Option<&'static [&'static str]> {
@@ -516,7 +496,7 @@ macro_rules! simulate {
         }
 
         fn signing(&self) -> Option<&'static str> {
-            Description::<P>::of(&self.experiment().config, &self.extras()).signing
+            P::describe(&self.experiment().config, &self.extras()).signing
         }
 
         fn hands_over(&self) -> bool {
@@ -528,7 +508,7 @@ macro_rules! simulate {
         }
 
         fn premises(&self) -> Premises {
-            Description::<P>::of(&self.experiment().config, &self.extras()).premises
+            P::describe(&self.experiment().config, &self.extras()).premises
         }
 
         fn controller(&self) -> Option<NodeId> {
@@ -561,10 +541,6 @@ macro_rules! simulate {
 
         fn config_errors(&self) -> Vec<ConfigError> {
             self.experiment().errors(&self.extras())
-        }
-
-        fn complaints(&self) -> Vec<ConfigError> {
-            self.config_errors()
         }
     };
 }

@@ -11,9 +11,6 @@ use std::fmt;
 
 use serde::de::{self, DeserializeOwned};
 
-#[expect(deprecated, reason = "programs may use the old names")]
-pub use crate::renamed::Misfit;
-
 /// Source position of a value: a number assigned by the reader of the file. 0 is "unknown".
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct Origin(pub u32);

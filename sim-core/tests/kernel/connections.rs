@@ -2,8 +2,9 @@
 
 use sim_core::checker::NoInvariants;
 use sim_core::experiment::Experiment;
+use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
-use sim_core::protocol::{Context, Contract, Premises, Protocol, Stored};
+use sim_core::protocol::{Context, Contract, Description, Protocol, Stored};
 use sim_core::setup::Setup;
 use sim_core::simulation::Simulation as _;
 
@@ -27,8 +28,10 @@ impl<const IN_ORDER: bool> Protocol for Listener<IN_ORDER> {
         Echo::contract(habits, cluster)
     }
 
-    fn premises(_: &Habits) -> Premises {
-        Premises { in_order: IN_ORDER, ..Premises::default() }
+    fn describe(_: &Habits, _: &Extras) -> Description<Self> {
+        let mut description = Description::default();
+        description.premises.in_order = IN_ORDER;
+        description
     }
 
     fn boot(_: &[Stored<Written>], _: &mut Context<'_, Self>) -> Self {

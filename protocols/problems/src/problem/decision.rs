@@ -53,7 +53,6 @@ use sim_core::workload::Workload;
 use super::ending::Termination;
 use super::properties::{liveness, safety};
 use super::reported::{Agreement, Durability, Integrity};
-pub use crate::renamed::decision::*;
 use commander::CommanderValidity;
 use panel::ExtraLoad;
 

@@ -17,7 +17,6 @@ use sim_core::meaning::Meaning;
 use sim_core::problem::ProblemGauge;
 use std::fmt;
 
-pub use crate::renamed::directory::*;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::{Checker, Property, Witness};

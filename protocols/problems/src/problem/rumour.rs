@@ -8,7 +8,6 @@
 mod gauge;
 mod checkers;
 
-pub use crate::renamed::rumour::*;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::call_failures::CallFailures;

@@ -50,7 +50,6 @@ use sim_core::rng::Random as _;
 use crate::problem::decision::{
     AGREEMENT, Choice, Conclusion, Decision, INTEGRITY, Propose, TERMINATION, UNANIMITY, VALIDITY,
 };
-pub use crate::renamed::ben_or::*;
 use crate::support::awaited::answer_all;
 use marks::{COIN_FLIPPED, PROPOSAL_ADOPTED};
 use round::{Heard, Words};

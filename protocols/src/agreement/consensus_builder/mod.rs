@@ -50,7 +50,6 @@ use crate::problem::decision::{
     AGREEMENT, Conclusion, DURABILITY, Decision, INTEGRITY, Load, Propose, TERMINATION, UNANIMITY,
     VALIDITY,
 };
-pub use crate::renamed::consensus_builder::*;
 use crate::support::awaited::answer_all;
 use chair::Chair;
 use marks::{BLIND, NO_AGREEMENT};

@@ -43,7 +43,6 @@ use crate::problem::decision::{
     AGREEMENT, COMMANDER, COMMANDER_VALIDITY, Choice, Decision, INTEGRITY, Propose, TERMINATION,
     UNANIMITY,
 };
-pub use crate::renamed::oral_messages::*;
 use tree::{Tree, TreeContext, majority};
 
 /// One general.

@@ -39,7 +39,6 @@ use crate::agreement::generals::{General, Timer};
 use crate::problem::decision::{
     AGREEMENT, COMMANDER, COMMANDER_VALIDITY, Choice, Decision, INTEGRITY, Propose, TERMINATION,
 };
-pub use crate::renamed::signed_messages::*;
 
 /// One general.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]

@@ -50,7 +50,6 @@ use crate::algorithms::election::{Kind, OPTIONS_MAX};
 use crate::dissemination::bracha::Step;
 use crate::problem::decision::{AGREEMENT, Choice, Conclusion, Decision, INTEGRITY, Load, Propose};
 use crate::problem::decision::{Progress, progress};
-pub use crate::renamed::voting::*;
 use crate::support::awaited::answer_all;
 use config::{ExtraConfig, Needs};
 use marks::{DUPLICATE_BALLOT, EARLY_FINALISATION, EQUIVOCATION, LATE_BALLOT, MISSING_BALLOT, TIE};

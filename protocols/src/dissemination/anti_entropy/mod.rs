@@ -35,7 +35,6 @@ use sim_core::time::Duration;
 use crate::problem::directory::{
     CONVERGENCE, Directory, EntryState, Key, NO_RESURRECTION, VALIDITY, Write,
 };
-pub use crate::renamed::anti_entropy::*;
 use marks::{COLLECTED, LATE_ANSWER};
 use state::State;
 

@@ -38,7 +38,6 @@ use sim_core::rng::{Random as _, Ratio};
 use sim_core::time::Duration;
 
 use crate::problem::rumour::{COVERAGE, INTEGRITY, Rumour, RumourState, Tell, VALIDITY};
-pub use crate::renamed::gossip::*;
 use contacts::{Contacts, Forwarding};
 use known::{Item, Known};
 use marks::{INTEREST_KEPT, RUMOUR_FORGOTTEN, TOLD_AGAIN};

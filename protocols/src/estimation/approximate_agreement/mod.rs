@@ -35,7 +35,6 @@ use crate::estimation::refinement::{Message, Pace, ROUNDS_MAX, Record, Refinemen
 use crate::problem::estimate::{
     Begin, EPSILON_AGREEMENT, Estimation, HULL, INTEGRITY, Load, TERMINATION,
 };
-pub use crate::renamed::approximate_agreement::*;
 
 /// One node.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]

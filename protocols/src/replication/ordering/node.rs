@@ -161,7 +161,7 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         }
 
         let usual = Pacing::USUAL.with_timeout(inner.config().view_change_timeout);
-        let pacing = Self::pacing(inner.config(), inner.extras()).unwrap_or(usual);
+        let pacing = Self::describe(inner.config(), inner.extras()).pacing.unwrap_or(usual);
         let mut layer = Box::new(Layer {
             transactions: Transactions::new(submit),
             mempool: SharedMempool::new(P::quorum(inner.cluster())),

@@ -17,7 +17,6 @@ use sim_core::rng::{Draw, Random as _};
 
 use super::membership::Members;
 use crate::problem::log::Command;
-pub use crate::renamed::raft_message::*;
 use crate::replication::machine::{Machine, writes};
 
 /// A term: the reign of at most one leader. Counted from 1; 0 is before the first.

@@ -226,7 +226,7 @@ impl Protocol for Tendermint {
 
     fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
         if let Self::Client(client) = self
-            && Self::clients_keep_connections(ctx.config(), ctx.extras())
+            && Self::describe(ctx.config(), ctx.extras()).clients_keep_connections
         {
             client.on_refused(peer, ctx);
         }

@@ -318,7 +318,7 @@ impl Replica {
             Step::Precommit => timeouts.timeout_precommit,
         };
         let first = first.unwrap_or(config.view_change_timeout);
-        let patience = match Tendermint::pacing(config, ctx.extras()) {
+        let patience = match Tendermint::describe(config, ctx.extras()).pacing {
             Some(pacing) => pacing.with_timeout(first).timeout_after(self.round),
             None => first + config.timeout_growth * u64::from(self.round),
         };

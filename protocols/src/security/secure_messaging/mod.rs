@@ -65,7 +65,6 @@ use crate::problem::secure_messaging::{
     NO_FALSE_ACCUSATION, Office, RECORDING, REVOCATION_FRESHNESS, Request,
     SecureMessaging as Problem, TERMINATION, policy,
 };
-pub use crate::renamed::secure_messaging::*;
 use agent::Agent;
 use attack::{Loot, Program};
 use ledger::Ledger;

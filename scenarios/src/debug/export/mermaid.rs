@@ -16,10 +16,6 @@ use crate::team::names::Names;
 /// Mermaid refuses longer texts (`maxTextSize` in its configuration).
 pub const MOST_CHARACTERS: usize = 50_000;
 
-/// The most arrows of a diagram in the first release.
-#[deprecated(note = "the length of the text is limited: `MOST_CHARACTERS`")]
-pub const MOST_ARROWS: usize = 500;
-
 /// The characters of a message that are shown.
 const LABEL: usize = 80;
 

@@ -19,8 +19,6 @@ use std::collections::BTreeSet;
 use sim_core::trace::Step;
 
 use crate::debug::export::message::{Message, messages};
-#[cfg(feature = "command-line")]
-pub use crate::renamed::export::*;
 pub use records::messages as message;
 
 /// A trace, and what of it is shown.

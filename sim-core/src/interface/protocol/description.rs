@@ -3,7 +3,6 @@
 use super::Protocol;
 use crate::interface::pacing::Pacing;
 use crate::interface::premises::Premises;
-use crate::values::extras::Extras;
 use crate::values::time::Duration;
 
 /// See [`Description::timer_purpose`].
@@ -58,39 +57,4 @@ impl<P: Protocol> Default for Description<P> {
             split_kinds: None,
         }
     }
-}
-
-impl<P: Protocol> Description<P> {
-    /// That of a protocol which may also implement the older hooks, one for each fact.
-    pub(crate) fn of(config: &P::Config, extras: &Extras) -> Self {
-        let (own, plain) = (P::describe(config, extras), Self::without_extras(config));
-        Self {
-            premises: overridden(P::premises(config), plain.premises, own.premises),
-            signing: overridden(P::signing(config), plain.signing, own.signing),
-            clients_reach_both_sides: overridden(
-                P::clients_reach_both_sides(config),
-                plain.clients_reach_both_sides,
-                own.clients_reach_both_sides,
-            ),
-            deploys_gracefully: overridden(
-                P::deploys_gracefully(config),
-                plain.deploys_gracefully,
-                own.deploys_gracefully,
-            ),
-            implied_timeout: P::implied_timeout_with(config, extras),
-            pacing: P::pacing(config, extras),
-            clock_offset_for_liveness: P::clock_offset_for_liveness(config, extras),
-            clients_keep_connections: P::clients_keep_connections(config, extras),
-            ..own
-        }
-    }
-
-    pub(super) fn without_extras(config: &P::Config) -> Self {
-        P::describe(config, &Extras::LATEST)
-    }
-}
-
-/// An older hook that gets no extras counts only if it says something else than it would by default.
-pub(super) fn overridden<T: PartialEq>(of_hook: T, by_default: T, described: T) -> T {
-    if of_hook == by_default { described } else { of_hook }
 }

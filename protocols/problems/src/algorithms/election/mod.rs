@@ -51,7 +51,6 @@ mod tests;
 #[cfg(test)]
 mod published;
 
-pub use crate::renamed::election::*;
 pub use approval::Approval;
 pub use baldwin::Baldwin;
 pub use ballot::{Ballot, Form, Ranking, Scores, Spoilt};
