@@ -416,18 +416,11 @@ fn written(
 ) -> Result<Figure, Error> {
     let [name, title, description, caption] =
         [&picture.name, &picture.title, &picture.description, &picture.caption].map(String::clone);
-    // Earlier releases wrote `chart2` for `chart-2`.
-    let alias = name
-        .strip_prefix("chart-")
-        .and_then(|it| it.parse::<u32>().ok())
-        .map(|it| format!("chart{it}"));
-    let path = |name: &str, extension: &str| figures.join(format!("fig-{name}.{extension}"));
+    let path = |extension: &str| figures.join(format!("fig-{name}.{extension}"));
     for (extension, bytes) in formats {
-        for name in alias.iter().chain([&name]) {
-            write_atomically(&path(name, extension), |file| file.write_all(bytes))?;
-        }
+        write_atomically(&path(extension), |file| file.write_all(bytes))?;
     }
-    let [svg, png, csv] = ["svg", "png", "csv"].map(|extension| path(&name, extension));
+    let [svg, png, csv] = ["svg", "png", "csv"].map(path);
     Ok(Figure { chart, question, name, title, description, caption, svg, png, csv })
 }
 

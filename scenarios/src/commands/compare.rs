@@ -53,7 +53,7 @@ pub(crate) fn compare(
     }
     let thresholds = args.fail_on.iter().map(|text| Threshold::read(text).map_err(usage));
     let thresholds: Vec<Threshold> = thresholds.collect::<Result<_, _>>()?;
-    let Sides { prepared, edits, released_names } = sides::prepare(args, terminal)?;
+    let Sides { prepared, edits } = sides::prepare(args, terminal)?;
     let metrics = metrics(args, &thresholds, &prepared)?;
     if args.dry_run {
         let jobs = super::threads::jobs(args.threads.jobs, terminal);
@@ -128,7 +128,7 @@ pub(crate) fn compare(
         crate::base::text_file::write(
             &file,
             crate::base::overwrite::Output::Comparison,
-            print::table(&rows, &released_names),
+            print::table(&rows),
         )?;
         terminal.wrote("table", &file)
     });
@@ -152,7 +152,6 @@ pub(crate) fn compare(
         });
         answer::add_to(&compared, &conclusions, &gate, &mut document);
         gate::add_to(&gate, &compared, &mut document);
-        print::use_released_names(&mut document, &released_names);
         if has_extra {
             extra.add_to(&mut document);
         }

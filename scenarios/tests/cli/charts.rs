@@ -116,7 +116,7 @@ fn a_report_adds_charts_and_replaces_only_those_of_the_same_name() {
     }
     desk.says("report results/latest", 0, "fig-chart-2.svg Answered requests by loss");
     assert!(svg("chart").contains("Median latency (ms)") && svg("mine").contains("Messages by"));
-    assert_eq!([svg("latency-cdf-screen"), svg("chart2")], [wide, svg("chart-2")]);
+    assert_eq!(svg("latency-cdf-screen"), wide);
     let page = desk.text("results/latest/report.html");
     let times = ["chart", "chart-2", "chart-3", "mine", "answer"]
         .map(|it| page.matches(&format!("id=\"fig-{it}\"")).count());

@@ -95,7 +95,7 @@ fn verdict(said: &Said) -> Json {
         "code": said.code,
         "kind": document["conclusion"]["kind"],
         "points": each("points", &["identity", "verdicts"]),
-        "sides": document["identities"],
+        "sides": document["sides"],
         "rows": each("rows", &["metric", "base_value", "other_value", "meaning"]),
         "curves": each("curves", &["peak_per_s"]),
     })

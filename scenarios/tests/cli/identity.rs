@@ -123,12 +123,8 @@ fn a_preset_has_its_name_and_released_keys_keep_the_protocol() {
     let run = document(&desk, "run mine.toml", 0);
     assert_eq!([&run["protocol"], &run["identity"]], ["raft", "etcd"]);
     let compared = document(&desk, "compare mine.toml --no-figures -o out", 0);
-    assert_eq!(
-        [&compared["sides"], &compared["identities"]],
-        [&json!(["raft", "pbft"]), &json!(["etcd", "pbft"])]
-    );
-    let table = desk.text("out/compare.csv");
-    assert_eq!([&column(&table, "base")[0], &column(&table, "base_identity")[0]], ["raft", "etcd"]);
+    assert_eq!(compared["sides"], json!(["etcd", "pbft"]));
+    assert_eq!(column(&desk.text("out/compare.csv"), "base")[0], "etcd");
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! The sides of a comparison: folders with tables are read, scenarios and protocols are run.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use sim_core::meaning::steady;
@@ -183,8 +183,6 @@ pub(super) struct Sides {
     pub(super) prepared: Vec<Prepared>,
     /// Those of each side that is to be run.
     pub(super) edits: Vec<Edits>,
-    /// The names that released columns and JSON keys have for sides, where these are not their identities.
-    pub(super) released_names: BTreeMap<String, String>,
 }
 
 /// The sides, in the order in which they were named; a scenario with several configurations is a side for each.
@@ -194,16 +192,16 @@ pub(super) struct Sides {
 pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Sides, Error> {
     let mut sides: Vec<Prepared> = Vec::new();
     let (mut scenarios, mut planned) = (Vec::new(), Vec::new());
-    let (mut released_names, mut selector) = (BTreeMap::new(), Selector::of(args));
+    let mut selector = Selector::of(args);
     for reference in &meant(args) {
         if let Some(folder) = folder(args, reference) {
             // A folder alone has its sides within.
             let is_alone = args.sides.len() == 1;
-            let stored = read(&folder, args.by.as_deref(), is_alone, &mut released_names)?;
+            let stored = read(&folder, args.by.as_deref(), is_alone)?;
             sides.extend(stored.into_iter().filter(|side| selector.takes(side.label(), &[])));
             continue;
         }
-        for (label, (scenario, laid)) in load(args, reference, &mut released_names, terminal)? {
+        for (label, (scenario, laid)) in load(args, reference, terminal)? {
             if !selector.takes(&label, &scenario.points) {
                 continue;
             }
@@ -254,7 +252,7 @@ pub(super) fn prepare(args: &CompareArgs, terminal: &Terminal) -> Result<Sides, 
         });
     }
     matched(&sides)?;
-    Ok(Sides { prepared: sides, edits, released_names })
+    Ok(Sides { prepared: sides, edits })
 }
 
 /// `--only`, which selects among the sides of all scenarios.
@@ -299,10 +297,7 @@ pub(super) fn axis_of_sides(args: &CompareArgs) -> Option<&str> {
 }
 
 /// The configurations of a scenario, each with the edit that chooses it; none if it has only one.
-fn configurations(
-    scenario: &Scenario,
-    released_names: &mut BTreeMap<String, String>,
-) -> Vec<(String, Edit)> {
+fn configurations(scenario: &Scenario) -> Vec<(String, Edit)> {
     let sweeps =
         |paths: &[&str]| scenario.axes.iter().any(|axis| paths.contains(&axis.path.as_str()));
     let protocols = distinct(scenario.points.iter().map(|it| it.entry.name));
@@ -313,10 +308,6 @@ fn configurations(
         protocols.map(|name| ((*name).to_owned(), Edit::of_text(key::KIND.path, name))).collect()
     } else {
         let names = selection::identities(scenario.points.iter());
-        if names.len() == protocols.len() && names.len() > 1 {
-            released_names
-                .extend(names.iter().cloned().zip(protocols.iter().map(|it| (*it).to_owned())));
-        }
         names.into_iter().map(|name| (name.clone(), selection::setting(&[name]))).collect()
     };
     if all.len() > 1 { all } else { Vec::new() }
@@ -387,7 +378,6 @@ type Loaded = (Scenario, Edits);
 fn load(
     args: &CompareArgs,
     reference: &str,
-    released_names: &mut BTreeMap<String, String>,
     terminal: &Terminal,
 ) -> Result<Vec<(String, Loaded)>, Error> {
     let one = |reference: &str, first: Vec<Edit>| {
@@ -406,7 +396,7 @@ fn load(
         let (scenario, laid) = one(reference, Vec::new())?;
         scenario.notes.iter().for_each(|note| terminal.note(note));
         honoured::COMPARE.note_others(&scenario, terminal);
-        let chosen = configurations(&scenario, released_names);
+        let chosen = configurations(&scenario);
 
         let written = scenario.points[0].document().at(SIDES).map(|it| text(&plain(it)));
         if let Some(by) = axis_of_sides(args).or(written.as_deref().filter(|_| args.by.is_none())) {
@@ -543,12 +533,7 @@ impl Split {
 }
 
 /// Reads the sides of a folder, and what its scenario asks where that is still known.
-fn read(
-    folder: &Path,
-    by: Option<&str>,
-    is_alone: bool,
-    released_names: &mut BTreeMap<String, String>,
-) -> Result<Vec<Prepared>, Error> {
+fn read(folder: &Path, by: Option<&str>, is_alone: bool) -> Result<Vec<Prepared>, Error> {
     let runs = reports::row::Runs::read(&folder.join("runs.csv"))?;
     let plan = PlanFile::read(folder).and_then(|kept| kept.plan_in(folder, None)).ok();
     // A swept preset stays an axis of each protocol.
@@ -558,13 +543,8 @@ fn read(
             .filter(|it| it.param(key::LIKE.path).is_none())
             .map_or_else(|| clean(&point.protocol), identity)
     };
-    let names: BTreeMap<String, String> =
-        runs.points.iter().map(|it| (name_of(it), clean(&it.protocol))).collect();
+    let names = BTreeSet::from_iter(runs.points.iter().map(name_of));
     let split = Split::of(&runs, by, is_alone && names.len() > 1)?;
-    if matches!(split, Split::Protocol) && BTreeSet::from_iter(names.values()).len() == names.len()
-    {
-        released_names.extend(names);
-    }
     let columns = runs.columns();
     let read = |run: &reports::row::Run| {
         let values = columns.iter().map(|(_, column)| run.observation(*column)).collect();

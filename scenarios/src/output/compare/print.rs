@@ -1,7 +1,5 @@
 //! Output of a comparison: text, CSV and JSON.
 
-use std::collections::BTreeMap;
-
 use reports::cell::{number_cell, text_cell};
 use reports::stats::{Interval, LEVEL};
 use serde_json::{Value as Json, json};
@@ -162,7 +160,7 @@ fn interval(interval: Interval, shown: impl Fn(f64) -> String) -> String {
 }
 
 /// The columns of `compare.csv`, in order; times are in the unit of the metric's name.
-const HEADER: [&str; 23] = [
+const HEADER: [&str; 21] = [
     "point",
     "base",
     "other",
@@ -184,20 +182,18 @@ const HEADER: [&str; 23] = [
     "p_value",
     "p_holm",
     "meaning",
-    "base_identity",
-    "other_identity",
 ];
 
 /// `compare.csv`.
-pub(crate) fn table(rows: &[Row], released_names: &BTreeMap<String, String>) -> Vec<u8> {
+pub(crate) fn table(rows: &[Row]) -> Vec<u8> {
     let row = |row: &Row| {
         let found = row.found.as_ref().ok();
         let relative = found.and_then(|found| found.relative);
         let percent = |share: Option<f64>| number_cell(share.map(|share| share * 100.0));
         let within = found.map(|found| found.absolute.1);
-        let [base, other] = [&row.base, &row.other].map(|it| released_names.get(it).unwrap_or(it));
-        let mut cells: Vec<String> =
-            [&row.point, base, other, &row.metric].map(|text| text_cell(text).into_owned()).into();
+        let mut cells: Vec<String> = [&row.point, &row.base, &row.other, &row.metric]
+            .map(|text| text_cell(text).into_owned())
+            .into();
         cells.extend([
             row.stat.word().to_owned(),
             row.pairs.values.len().to_string(),
@@ -216,34 +212,10 @@ pub(crate) fn table(rows: &[Row], released_names: &BTreeMap<String, String>) -> 
             number_cell(found.map(|found| found.p)),
             number_cell(row.corrected),
             row.meaning.word().to_owned(),
-            text_cell(&row.base).into_owned(),
-            text_cell(&row.other).into_owned(),
         ]);
         cells
     };
     bytes(&HEADER, rows.iter().map(row))
-}
-
-/// Gives the released keys of a document the names that they had for the sides. `identities` has today's.
-pub(crate) fn use_released_names(document: &mut Json, released_names: &BTreeMap<String, String>) {
-    document["identities"] = document["sides"].clone();
-    let lists: [(&str, &[&str]); 4] = [
-        ("/sides", &[""]),
-        ("/rows", &["/base", "/other"]),
-        ("/conclusions", &["/side"]),
-        ("/conclusion/wins", &["/better", "/worse"]),
-    ];
-    for (list, keys) in lists {
-        for item in document.pointer_mut(list).and_then(Json::as_array_mut).into_iter().flatten() {
-            for key in keys {
-                if let Some(Json::String(name)) = item.pointer_mut(key)
-                    && let Some(released) = released_names.get(name)
-                {
-                    name.clone_from(released);
-                }
-            }
-        }
-    }
 }
 
 /// A row for programs.
