@@ -4,7 +4,7 @@ use protocols::agreement::ben_or::{BenOr, Coin, Config, Faults};
 use protocols::problem::decision::Load;
 use sim_core::adversary::Strategy;
 use sim_core::experiment::Experiment;
-use sim_core::fault::{Fault, FaultSpec, Loss, When};
+use sim_core::fault::{Exit, Fault, FaultSpec, Loss, When};
 use sim_core::id::{Cluster, NodeId};
 use sim_core::latency::Latency;
 use sim_core::outcome::{Measure, Outcome, Verdict};
@@ -20,7 +20,7 @@ use super::at_the_bound::{breaks, holds, value};
 const STRATEGIES: [Strategy; 3] = [Strategy::Mute, Strategy::Equivocate, Strategy::Forge];
 
 fn down(target: Targets) -> Fault {
-    Fault::Crash { target, loss: Loss::Nothing, keeps: None, after_sends: None }
+    Fault::Crash { target, how: Exit::Silent, loss: Loss::Nothing, keeps: None, after_sends: None }
 }
 
 const fn secs(secs: u64) -> Duration {

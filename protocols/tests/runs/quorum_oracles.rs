@@ -4,7 +4,7 @@ use protocols::agreement::voting::{Config, Voting};
 use protocols::algorithms::quorum::{Expression, Outages, Rule, System};
 use sampling::sample;
 use sim_core::experiment::Experiment;
-use sim_core::fault::{CrashKeeps, Fault, FaultSpec, Loss};
+use sim_core::fault::{CrashKeeps, Exit, Fault, FaultSpec, Loss};
 use sim_core::id::Cluster;
 use sim_core::outcome::Measure;
 use sim_core::rng::Ratio;
@@ -21,6 +21,7 @@ fn without_decision(quorum: &Expression, nodes: u32, down: Ratio) -> f64 {
     setup.budget = Some(nodes);
     let crash = Fault::Crash {
         target: Target::All.into(),
+        how: Exit::Silent,
         loss: Loss::Nothing,
         keeps: None::<CrashKeeps>,
         after_sends: None,

@@ -683,7 +683,7 @@ fn of_profile(
         });
     }
     if !defaults.has(Change::LinkFaultsOfProfiles) {
-        faults.retain(|spec| !matches!(spec.fault, Fault::Weather { .. }));
+        faults.retain(|spec| !matches!(spec.fault, Fault::Link { .. }));
     }
     if defaults.has(Change::SyncsTakeTime)
         && root.at("disk.sync").is_none()

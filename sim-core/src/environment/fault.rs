@@ -54,9 +54,9 @@ pub enum Fault {
     /// End of all partitions.
     Heal,
     /// Link fault: loss, delay, duplication and the like.
-    Weather {
+    Link {
         /// The link fault.
-        weather: LinkFault,
+        trouble: LinkFault,
         /// Senders; `None` for all.
         from: Option<Targets>,
         /// Receivers; `None` for all.
@@ -76,12 +76,14 @@ pub enum Fault {
     Crash {
         /// Nodes that crash.
         target: Targets,
+        /// How they go down.
+        how: Exit,
         /// Durable records that are lost.
         loss: Loss,
         /// Records of an unfinished sync that survive; `None` for the default in `[disk]`.
         keeps: Option<CrashKeeps>,
         /// Number of further messages that a node sends before it crashes, at least 1; `None` for
-        /// an immediate crash. 0 and the two largest values are reserved for [`Fault::with_exit`].
+        /// an immediate crash. Only a silent crash can wait.
         after_sends: Option<u32>,
     },
     /// Restart of nodes that are down.
@@ -247,7 +249,13 @@ impl Fault {
     /// Returns a crash that keeps the disk.
     pub fn crash(target: Target) -> Self {
         let target = target.into();
-        Self::Crash { target, loss: Loss::Nothing, keeps: None, after_sends: None }
+        Self::Crash {
+            target,
+            how: Exit::Silent,
+            loss: Loss::Nothing,
+            keeps: None,
+            after_sends: None,
+        }
     }
 
     /// Returns a corruption with the attack of `[adversary]`.
@@ -261,7 +269,7 @@ impl Fault {
             Self::Partition { .. } | Self::Reshape { .. } => FaultKind::Partition,
             Self::OneWay { .. } => FaultKind::OneWay,
             Self::Heal => FaultKind::Heal,
-            Self::Weather { weather, .. } => match weather {
+            Self::Link { trouble, .. } => match trouble {
                 LinkFault::Loss { .. } => FaultKind::Loss,
                 LinkFault::BurstLoss { .. } => FaultKind::BurstLoss,
                 LinkFault::Delay { .. } => FaultKind::Delay,
@@ -311,7 +319,7 @@ impl Fault {
             Self::Partition { groups } => groups.iter().flat_map(|group| group.0.clone()).collect(),
             Self::Reshape { first, .. } => first.iter().flat_map(|first| first.0.clone()).collect(),
             Self::OneWay { from, to } => [from.0.clone(), to.0.clone()].concat(),
-            Self::Weather { from, to, .. } => {
+            Self::Link { from, to, .. } => {
                 from.iter().chain(to).flat_map(|targets| targets.0.clone()).collect()
             }
             Self::Heal
@@ -385,7 +393,7 @@ impl Fault {
             | Self::Reshape { .. }
             | Self::OneWay { .. }
             | Self::Heal
-            | Self::Weather { .. }
+            | Self::Link { .. }
             | Self::Surge { .. }
             | Self::RequestTwice { .. }
             | Self::ClientCrash { .. } => {}
@@ -407,12 +415,12 @@ impl fmt::Display for Fault {
                 write!(f, "partition as a {} from {first}", shape.name())
             }
             Self::OneWay { from, to } => write!(f, "one-way {from} ↛ {to}"),
-            Self::Weather { weather, from, to, .. } => {
-                write!(f, "{weather}")?;
+            Self::Link { trouble, from, to, .. } => {
+                write!(f, "{trouble}")?;
                 from.iter().try_for_each(|from| write!(f, " from {from}"))?;
                 to.iter().try_for_each(|to| write!(f, " to {to}"))
             }
-            Self::Crash { target, after_sends: Some(sends @ 1..=exit::MOST_SENDS), .. } => {
+            Self::Crash { target, after_sends: Some(sends), .. } => {
                 write!(f, "{name} {target} after {sends} messages")
             }
             Self::Crash { target, loss: Loss::Records(records), .. } => {

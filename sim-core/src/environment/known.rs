@@ -36,7 +36,7 @@ fn unknown_kinds(setup: &Setup, known: &Known) -> Vec<ConfigError> {
             (String::new(), &[][..])
         }
         Fault::Corrupt { conduct: Some(AttackSpec { messages, .. }), .. }
-        | Fault::Weather { messages, .. } => (format!("fault[{at}]"), &messages[..]),
+        | Fault::Link { messages, .. } => (format!("fault[{at}]"), &messages[..]),
         _ => (String::new(), &[][..]),
     });
     let links = setup.network.links.iter().enumerate();

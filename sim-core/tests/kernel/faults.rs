@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::setting::{at, busy, for_a_while, ms, node, struck, traced, value};
 use sim_core::fault::{
-    ClockTrouble, CrashKeeps, DiskTrouble, Fault, FaultKind, FaultSpec, Loss, Profile, ProfileSpec,
-    Shape, When,
+    ClockTrouble, CrashKeeps, DiskTrouble, Exit, Fault, FaultKind, FaultSpec, Loss, Profile,
+    ProfileSpec, Shape, When,
 };
 use sim_core::id::NodeId;
 use sim_core::latency::Latency;
@@ -144,6 +144,7 @@ fn a_slow_node_takes_one_thing_after_the_other() {
 fn a_crash_in_the_midst_of_a_broadcast_reaches_only_some() {
     let crash = |sends| Fault::Crash {
         target: node(1).into(),
+        how: Exit::Silent,
         loss: Loss::Nothing,
         keeps: None,
         after_sends: Some(sends),
@@ -180,8 +181,13 @@ fn churn_takes_nodes_away_and_brings_them_back() {
 
 #[test]
 fn a_wiped_node_comes_back_with_nothing_and_counts_as_forgetful() {
-    let crash =
-        |loss| Fault::Crash { target: node(1).into(), loss, keeps: None, after_sends: None };
+    let crash = |loss| Fault::Crash {
+        target: node(1).into(),
+        how: Exit::Silent,
+        loss,
+        keeps: None,
+        after_sends: None,
+    };
     for (loss, forgets) in
         [(Loss::Nothing, false), (Loss::Records(1), true), (Loss::Everything, true)]
     {
@@ -251,6 +257,7 @@ fn a_torn_write_is_found_damaged_and_breaks_no_promise() {
     toy.setup.disk.sync = Latency::Constant(ms(50));
     let crash = Fault::Crash {
         target: Target::All.into(),
+        how: Exit::Silent,
         loss: Loss::Nothing,
         keeps: Some(CrashKeeps::Torn),
         after_sends: None,

@@ -4,7 +4,7 @@ use crate::setting::{at, busy, crash, ms, node};
 use crate::toy::{Echo, toy};
 use sim_core::adversary::{AttackSpec, Strategy};
 use sim_core::experiment::Experiment;
-use sim_core::fault::{ClockTrouble, Fault, FaultSpec, Loss};
+use sim_core::fault::{ClockTrouble, Exit, Fault, FaultSpec, Loss};
 use sim_core::id::NodeId;
 use sim_core::latency::Latency;
 use sim_core::link_fault::LinkFault;
@@ -108,6 +108,7 @@ fn a_new_disk_excuses_no_stall() {
     toy.config.forgets = true;
     let wipe = Fault::Crash {
         target: Target::All.into(),
+        how: Exit::Silent,
         loss: Loss::Everything,
         keeps: None,
         after_sends: None,
@@ -153,15 +154,15 @@ fn what_is_lost_late_or_held_up_exceeds_what_a_synchronous_protocol_assumes() {
     assert_eq!(held_in_time(|toy| toy.setup.network.latency = slower.clone()), [false, true]);
     let lossy = |toy: &mut Experiment<Echo>| toy.setup.network.loss = Ratio::new(1, 5);
     assert_eq!(held_in_time(lossy), [false, true]);
-    let weather = |weather| Fault::Weather { weather, from: None, to: None, messages: vec![] };
+    let link = |trouble| Fault::Link { trouble, from: None, to: None, messages: vec![] };
     let fifth = Ratio::new(1, 5);
     let faults = [
         Fault::apart(Target::Node(NodeId(1))),
-        weather(LinkFault::Loss { probability: fifth }),
-        weather(LinkFault::Delay { add: Latency::Constant(ms(10)) }),
-        weather(LinkFault::SlowDown { factor: 11.0 }),
-        weather(LinkFault::Corrupt { probability: fifth }),
-        weather(LinkFault::Clog),
+        link(LinkFault::Loss { probability: fifth }),
+        link(LinkFault::Delay { add: Latency::Constant(ms(10)) }),
+        link(LinkFault::SlowDown { factor: 11.0 }),
+        link(LinkFault::Corrupt { probability: fifth }),
+        link(LinkFault::Clog),
         Fault::Pause { target: node(1).into() },
         Fault::SlowNode { target: node(1).into(), work: ms(3) },
     ];
@@ -173,8 +174,8 @@ fn what_is_lost_late_or_held_up_exceeds_what_a_synchronous_protocol_assumes() {
         assert_eq!(held_under(&fault), [false, true], "{fault:?}");
     }
     let harmless = [
-        weather(LinkFault::Duplicate { probability: fifth, copies: 1 }),
-        weather(LinkFault::Delay { add: Latency::Constant(Duration::ZERO) }),
+        link(LinkFault::Duplicate { probability: fifth, copies: 1 }),
+        link(LinkFault::Delay { add: Latency::Constant(Duration::ZERO) }),
     ];
     for fault in harmless {
         assert_eq!(held_under(&fault), [true; 2], "{fault:?}");

@@ -119,7 +119,7 @@ fn described(point: &Point, strike: &FaultEvent) -> String {
         Injected::OneWay { from, to } => format!("a one-way cut from {from:?} to {to:?}"),
         Injected::Reach(_) => format!("a partial partition in the shape of a {verb}"),
         _ if label.contains(", ") && label.contains(" → ") => match spec.map(|it| &it.fault) {
-            Some(Fault::Weather { messages, .. }) => on_links(label, messages),
+            Some(Fault::Link { messages, .. }) => on_links(label, messages),
             _ => on_links(label, &[]),
         },
         _ if rest.starts_with('{') => format!("{verb}{} on {rest}", size(point, strike)),

@@ -75,7 +75,7 @@ fn strike(spec: &FaultSpec) -> String {
         Fault::Crash { keeps: Some(CrashKeeps::Everything), .. } => {
             " (unsynced writes kept)".to_owned()
         }
-        Fault::Weather { messages, .. } if !messages.is_empty() => {
+        Fault::Link { messages, .. } if !messages.is_empty() => {
             format!(" ({} only)", messages.join(", "))
         }
         _ => String::new(),

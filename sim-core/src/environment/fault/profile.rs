@@ -6,7 +6,7 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ClockTrouble, CrashKeeps, DiskTrouble, Fault, FaultSpec, Loss, Shape, When};
+use super::{ClockTrouble, CrashKeeps, DiskTrouble, Exit, Fault, FaultSpec, Loss, Shape, When};
 use crate::environment::adversary::{AttackSpec, Strategy};
 use crate::environment::link_fault::LinkFault;
 use crate::environment::target::Target;
@@ -91,12 +91,14 @@ fn benign() -> Vec<Fault> {
     let random = || Target::Random(1).into();
     let torn = Fault::Crash {
         target: random(),
+        how: Exit::Silent,
         loss: Loss::Nothing,
         keeps: Some(CrashKeeps::Torn),
         after_sends: None,
     };
     let midway = Fault::Crash {
         target: Target::Leader.into(),
+        how: Exit::Silent,
         loss: Loss::Nothing,
         keeps: None,
         after_sends: Some(1),
@@ -138,8 +140,8 @@ fn benign() -> Vec<Fault> {
 const LATE: Duration = Duration::from_millis(300);
 
 /// A fault of the links from one node.
-fn link(weather: LinkFault) -> Fault {
-    Fault::Weather { weather, from: Some(Target::Random(1).into()), to: None, messages: Vec::new() }
+fn link(trouble: LinkFault) -> Fault {
+    Fault::Link { trouble, from: Some(Target::Random(1).into()), to: None, messages: Vec::new() }
 }
 
 /// Each strategy that needs nothing else, with crashes and lost messages: the budget decides how many

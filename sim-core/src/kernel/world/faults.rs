@@ -159,7 +159,7 @@ impl World<'_> {
             Fault::Restart { .. } => {
                 self.up.len() == self.setup.nodes && self.killed_machines().is_empty()
             }
-            Fault::Weather { weather, .. } => weather.is_nothing(),
+            Fault::Link { trouble, .. } => trouble.is_nothing(),
             Fault::ClientCrash { .. } => true,
             _ => false,
         }
@@ -203,7 +203,7 @@ impl World<'_> {
                 self.write(active, Clone::clone);
                 cuts.into_iter().for_each(|cut| self.undo(cut));
             }
-            Fault::Weather { weather, from, to, messages } => {
+            Fault::Link { trouble, from, to, messages } => {
                 let mut draw = self.nemesis.draw(strike, DrawId::Targets);
                 let view = self.view();
                 let mut side = |targets: &Option<Targets>| {
@@ -211,7 +211,7 @@ impl World<'_> {
                     Some(Nemesis::resolve(targets, &view, view.up, &mut draw))
                 };
                 let (senders, receivers) = (side(from), side(to));
-                self.write_weather(active, weather, messages, [&senders, &receivers]);
+                self.write_link_fault(active, trouble, messages, [&senders, &receivers]);
                 for nodes in [&senders, &receivers].into_iter().flatten() {
                     self.impair(active, nodes);
                 }
@@ -219,12 +219,12 @@ impl World<'_> {
                     None => "all".to_owned(),
                     Some(set) => format!("{set:?}"),
                 };
-                let label = format!("{weather}, {} → {}", all(&senders), all(&receivers));
+                let label = format!("{trouble}, {} → {}", all(&senders), all(&receivers));
                 let kinds = Kinds::named(messages, self.facts.messages);
-                let weather = weather.clone();
+                let trouble = trouble.clone();
                 self.label(active, label);
                 self.network.set_in(LinkRule {
-                    link_fault: weather,
+                    link_fault: trouble,
                     senders,
                     receivers,
                     kinds,
@@ -244,11 +244,11 @@ impl World<'_> {
                 self.nemesis.active_faults[active].record.changed = nodes.len().into();
                 self.nemesis.active_faults[active].held = nodes;
             }
-            Fault::Crash { target, .. } if fault.exit() == Exit::Stop => {
+            Fault::Crash { target, how: Exit::Stop, .. } => {
                 self.nemesis.active_faults[active].held =
                     self.crash_victims(active, strike, target);
             }
-            Fault::Crash { target, after_sends: None | Some(0), .. } => {
+            Fault::Crash { target, after_sends: None, .. } => {
                 let victims = self.crash_victims(active, strike, target);
                 self.crash(&victims, active);
             }
@@ -372,9 +372,9 @@ impl World<'_> {
         let one = || Some(NodeSet::from_iter([node]));
         for (senders, receivers) in [(one(), None), (None, one())] {
             self.write_clog(active, lasts, [&senders, &receivers]);
-            let (weather, kinds) = (LinkFault::Clog, Kinds::ALL);
+            let (trouble, kinds) = (LinkFault::Clog, Kinds::ALL);
             self.network.set_in(LinkRule {
-                link_fault: weather,
+                link_fault: trouble,
                 senders,
                 receivers,
                 kinds,

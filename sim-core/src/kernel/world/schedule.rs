@@ -55,10 +55,10 @@ impl World<'_> {
     }
 
     /// Writes down link faults between these nodes, `None` being all; nothing if a side is empty.
-    pub(super) fn write_weather(
+    pub(super) fn write_link_fault(
         &mut self,
         active: usize,
-        weather: &LinkFault,
+        trouble: &LinkFault,
         messages: &[String],
         sides: [&Option<NodeSet>; 2],
     ) {
@@ -67,7 +67,7 @@ impl World<'_> {
         }
         self.write(active, |_| {
             let [from, to] = sides.map(|side| side.as_ref().map(Targets::from));
-            Fault::Weather { weather: weather.clone(), from, to, messages: messages.to_vec() }
+            Fault::Link { trouble: trouble.clone(), from, to, messages: messages.to_vec() }
         });
     }
 
@@ -85,7 +85,7 @@ impl World<'_> {
         lasts: Duration,
         sides: [&Option<NodeSet>; 2],
     ) {
-        self.write_weather(active, &LinkFault::Clog, &[], sides);
+        self.write_link_fault(active, &LinkFault::Clog, &[], sides);
         self.write_turn(lasts);
     }
 

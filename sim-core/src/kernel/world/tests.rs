@@ -35,7 +35,7 @@ pub(super) fn world<'a>(
 
 /// Everything that befalls messages: storms, disks that take time, costs, every strategy of liars.
 fn storms() -> impl Iterator<Item = Experiment<Echo>> {
-    let always = |weather| Fault::Weather { weather, from: None, to: None, messages: Vec::new() };
+    let always = |trouble| Fault::Link { trouble, from: None, to: None, messages: Vec::new() };
     let half = Ratio::new(1, 2);
     let storms = [
         Vec::new(),

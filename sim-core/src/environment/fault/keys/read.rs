@@ -1,6 +1,5 @@
 //! Parsing of a `[[fault]]`: from keys to a fault.
 
-use super::super::exit::MOST_SENDS;
 use super::super::{ClockTrouble, DiskTrouble, Exit, Fault, FaultKind, FaultSpec, Loss, When};
 use super::{Keys, WHEN};
 use crate::environment::adversary::AttackSpec;
@@ -79,9 +78,9 @@ impl Keys {
         }
     }
 
-    fn weather(&self) -> Result<Fault, String> {
+    fn link(&self) -> Result<Fault, String> {
         let probability = || self.need("probability", self.probability, "\"10%\"");
-        let weather = match self.kind {
+        let trouble = match self.kind {
             FaultKind::Loss => LinkFault::Loss { probability: probability()? },
             FaultKind::BurstLoss => LinkFault::BurstLoss {
                 share: self.need("share", self.share, "\"10%\"")?,
@@ -107,10 +106,10 @@ impl Keys {
             },
             _ => LinkFault::Clog,
         };
-        match weather.error() {
+        match trouble.error() {
             Some((key, reason)) => Err(format!("`{key}`: {reason}")),
-            None => Ok(Fault::Weather {
-                weather,
+            None => Ok(Fault::Link {
+                trouble,
                 from: self.from.clone(),
                 to: self.to.clone(),
                 messages: self.messages.clone().unwrap_or_default(),
@@ -120,15 +119,14 @@ impl Keys {
 
     fn crash(&self, loss: Loss) -> Result<Fault, String> {
         let after_sends = match self.after_sends {
-            Some(_) => Some(self.at_least("after_sends", self.after_sends, 1)?.min(MOST_SENDS)),
+            Some(_) => Some(self.at_least("after_sends", self.after_sends, 1)?),
             None => None,
         };
-        let exit = self.how.unwrap_or(Exit::Silent);
-        if exit != Exit::Silent && after_sends.is_some() {
+        let how = self.how.unwrap_or(Exit::Silent);
+        if how != Exit::Silent && after_sends.is_some() {
             return Err("`after_sends` applies only to a silent crash, not to kill or stop".into());
         }
-        Ok(Fault::Crash { target: self.target()?, loss, keeps: self.keeps, after_sends }
-            .with_exit(exit))
+        Ok(Fault::Crash { target: self.target()?, how, loss, keeps: self.keeps, after_sends })
     }
 
     fn clock(&self) -> Result<Fault, String> {
@@ -207,7 +205,7 @@ impl Keys {
             | FaultKind::Reorder
             | FaultKind::Garble
             | FaultKind::Bandwidth
-            | FaultKind::Clog => self.weather()?,
+            | FaultKind::Clog => self.link()?,
             FaultKind::SwizzleClog => Fault::SwizzleClog { target: self.target()? },
             FaultKind::Crash => self.crash(Loss::Nothing)?,
             FaultKind::Wipe => self.crash(Loss::Everything)?,

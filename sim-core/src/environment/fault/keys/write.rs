@@ -24,19 +24,19 @@ impl From<FaultSpec> for Keys {
             true => keys.lasts = spec.lasts,
             false => keys.restart_after = spec.lasts,
         }
-        keys.how = Some(spec.fault.exit()).filter(|exit| *exit != Exit::Silent);
-        match spec.fault.with_exit(Exit::Silent) {
+        match spec.fault {
             Fault::Partition { groups } => keys.groups = Some(groups),
             Fault::Reshape { shape, first } => (keys.shape, keys.target) = (Some(shape), first),
             Fault::OneWay { from, to } => (keys.from, keys.to) = (Some(from), Some(to)),
             Fault::Heal => {}
-            Fault::Weather { weather, from, to, messages } => {
+            Fault::Link { trouble, from, to, messages } => {
                 (keys.from, keys.to) = (from, to);
                 keys.messages = (!messages.is_empty()).then_some(messages);
-                keys.tell(weather);
+                keys.tell(trouble);
             }
             Fault::SwizzleClog { target } => keys.target = Some(target),
-            Fault::Crash { target, loss, keeps, after_sends } => {
+            Fault::Crash { target, how, loss, keeps, after_sends } => {
+                keys.how = (how != Exit::Silent).then_some(how);
                 (keys.target, keys.keeps, keys.after_sends) = (Some(target), keeps, after_sends);
                 if let Loss::Records(records) = loss {
                     keys.records = Some(records);
@@ -101,8 +101,8 @@ impl From<FaultSpec> for Keys {
 
 impl Keys {
     /// Writes down what A link fault is.
-    fn tell(&mut self, weather: LinkFault) {
-        match weather {
+    fn tell(&mut self, trouble: LinkFault) {
+        match trouble {
             LinkFault::Loss { probability } | LinkFault::Corrupt { probability } => {
                 self.probability = Some(probability);
             }
