@@ -439,8 +439,8 @@ fn each_key_is_declared_once() {
     }
 }
 
-/// A new fact about a protocol is a field of its `Description`, so this may only fall.
-const MEMBERS_OF_PROTOCOL: usize = 66;
+/// A new fact about a protocol is a field of its `Traits` or its `Description`, so this may only fall.
+const MEMBERS_OF_PROTOCOL: usize = 55;
 
 #[test]
 fn the_trait_of_protocols_gets_no_further_member() {

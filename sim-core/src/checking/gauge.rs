@@ -111,7 +111,7 @@ pub trait Gauge<Q, I>: Send {
     fn record_totals(&mut self, _totals: &Totals) {}
 
     /// Hears that a node's agent thinks about a round, under a protocol that
-    /// [calls its model in each](crate::protocol::Protocol::THINKS_EACH_ROUND).
+    /// [calls its model in each](crate::protocol::Traits::thinks_each_round).
     fn record_round(&mut self, _node: NodeId, _round: u64) {}
 
     /// Returns the node that the others depend on, if the gauge wants to [hear](Self::record_reach) who reaches it.

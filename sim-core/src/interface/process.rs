@@ -7,7 +7,7 @@ use crate::values::extras::ExtraKeys;
 use crate::values::settings::ConfigError;
 use crate::values::time::Duration;
 
-/// The keys of `[protocol]` that every protocol with [processes](crate::protocol::Protocol::HAS_PROCESSES) has.
+/// The keys of `[protocol]` that every protocol with [processes](crate::protocol::Traits::has_processes) has.
 // Keys without a value are not written out, so that stored scenarios keep their text.
 #[derive(Clone, Copy, Default, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]

@@ -7,6 +7,7 @@
 
 mod context;
 mod description;
+mod traits;
 pub mod audit;
 
 use std::collections::BTreeMap;
@@ -35,6 +36,7 @@ use self::audit::{RestartCheck, StepCheck};
 pub use self::context::Context;
 pub(crate) use self::context::Stores;
 pub use self::description::{Description, TimerPurpose};
+pub use self::traits::Traits;
 pub use crate::interface::message::{DiskMark, Stored};
 pub use crate::interface::premises::Premises;
 pub use crate::interface::quorum_group::QuorumGroup;
@@ -80,9 +82,8 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     const PRESETS: &'static [Preset] = &[];
     /// Numbers that never fall, such as a term: the kernel checks what [`rising`](Self::rising) reports.
     const RISING: &'static [RisingNumber] = &[];
-    /// The most nodes with which a run under default settings ends within 4 GB. The program estimates the
-    /// memory of a larger cluster before it runs.
-    const MOST_NODES: u32 = u32::MAX;
+    /// What sets it apart from most protocols, with any configuration.
+    const TRAITS: Traits = Traits::USUAL;
     /// Keys of `[protocol]` that came after [`Config`](Self::Config) was released. A node reads them with
     /// [`Context::extras`].
     const EXTRA_KEYS: Option<ExtraKeys> = None;
@@ -100,17 +101,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     type Record: Record;
     /// The monitor of the protocol's invariants.
     type Monitor: Monitor<Self>;
-    /// Whether clients are nodes on the network. Then client `c` is node `n + c`: it runs this
-    /// protocol too (see [`Context::client`]), is asked what its application wants (again with the
-    /// same `op` when the workload's timeout runs out: time to retransmit), and gives the answer.
-    /// It does not count among the `n`, and no fault that draws its targets strikes it.
-    /// Otherwise a client sits at its node, with no network between.
-    const CLIENTS_ON_NETWORK: bool = false;
-
-    /// Whether the last node of the cluster is a controller, which stands for a replicated service. A scenario's `nodes`
-    /// does not count it, and targets such as `random` and `all` do not choose it. Unless it is named, or has a region or
-    /// [voters](Self::voters), a partition leaves it with the largest group.
-    const HAS_CONTROLLER: bool = false;
 
     /// Returns the voters of the controller, unless they stand apart from the nodes.
     fn voters(_config: &Self::Config, _cluster: Cluster) -> Option<Voters> {
@@ -129,22 +119,10 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// [`NO_LOST_WRITE`](crate::durability::NO_LOST_WRITE) and counts the lost writes.
     const HAS_WRITE: Option<fn(&Self, OpId) -> bool> = None;
 
-    /// Whether a scenario can give its nodes a start-up time and connections, with the keys of
-    /// [`Process`](crate::process::Process).
-    const HAS_PROCESSES: bool = false;
-
-    /// Whether each node simulates a [machine](crate::machine), and hears of faults through
-    /// [`on_machine`](Self::on_machine).
-    const IS_MACHINE: bool = false;
-
     /// Whether such a machine carries out `disk-full` and `disk-fail` itself. Otherwise they crash it.
     fn returns_disk_errors(_config: &Self::Config) -> bool {
-        Self::IS_MACHINE
+        Self::TRAITS.is_machine
     }
-
-    /// Whether an operator can change the members of the cluster; see
-    /// [`on_member_change`](Self::on_member_change).
-    const CHANGES_MEMBERS: bool = false;
 
     /// Whether its log format tells a torn record from one that was damaged after its sync.
     ///
@@ -154,13 +132,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// [`Stored::Damaged`] that [`boot`](Self::boot) reads had been durable.
     const HAS_COMMIT_MARKERS: bool = false;
 
-    /// Whether [`Premises::clock_offset`] also bounds how far clocks are from the true time. Clocks that are all set back
-    /// still agree, but let nothing expire.
-    const NEEDS_TRUE_TIME: bool = false;
-
-    /// Whether the leader changes with every block. The time to the next leader is then no failover time.
-    const ROTATES_LEADER: bool = false;
-
     /// Counts the commands of a log, or the values of a store, that a message carries. Each adds the workload's
     /// `payload` to [`Message::bytes`].
     const PAYLOADS: Option<fn(&Self::Message) -> usize> = None;
@@ -168,22 +139,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// For a protocol whose messages name some data by its digest on the wire, although they hold it in memory: returns
     /// the messages with the data that this receiver lacks. They are not delivered, but their size is added to the message's.
     const FETCHED: Option<Fetched<Self>> = None;
-
-    /// Whether each round that a node announces is another call of its agent's model.
-    const THINKS_EACH_ROUND: bool = false;
-
-    /// Whether a node survives the loss of data only by detecting it, from an empty disk or a damaged record. A
-    /// rollback or a disk that lies is then outside the fault model. An operator formats the disks before such a cluster
-    /// starts, so no crash loses what a node writes in its first boot.
-    const DETECTS_DISK_LOSS: bool = false;
-
-    /// Whether [`on_stop`](Self::on_stop) hands anything over. Otherwise an answer says that a stop acts as a kill,
-    /// and `synod fuzz` draws neither.
-    const HANDS_OVER: bool = false;
-
-    /// How many times the processor time of an event of Raft one of its events takes, roughly. `synod fuzz` divides
-    /// its default budgets by it.
-    const EVENT_COST: u32 = 1;
 
     /// Returns the guaranteed properties and their assumptions.
     fn contract(config: &Self::Config, cluster: Cluster) -> Contract;
@@ -298,7 +253,7 @@ pub trait Protocol: Sized + Debug + Send + 'static {
         ctx.exit();
     }
 
-    /// Handles news of a fault, if the node [is a machine](Self::IS_MACHINE).
+    /// Handles news of a fault, if the node [is a machine](Traits::is_machine).
     fn on_machine(&mut self, _event: MachineEvent, _ctx: &mut Context<'_, Self>) {}
 
     /// Returns the protocol's sections for the report of a run, from the correct nodes that are up

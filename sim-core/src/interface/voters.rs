@@ -4,7 +4,7 @@ use crate::interface::process::Tcp;
 use crate::values::id::{NodeId, NodeSet};
 use crate::values::time::Duration;
 
-/// Where the members of a [controller](crate::protocol::Protocol::HAS_CONTROLLER) stand.
+/// Where the members of a [controller](crate::protocol::Traits::has_controller) stand.
 ///
 /// Unless they are [processes](Self::as_processes), the controller acts for all of them.
 /// The kernel follows the faults of these machines, lets only those reach the

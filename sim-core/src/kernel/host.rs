@@ -178,7 +178,7 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
             Ok(())
         });
         // A large world would take a third more if this grew by doubling.
-        let on_network = if P::CLIENTS_ON_NETWORK { workload.clients } else { 0 };
+        let on_network = if P::TRAITS.clients_on_network { workload.clients } else { 0 };
         host.states.reserve_exact((setup.nodes + on_network) as usize);
         host
     }
@@ -254,13 +254,13 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             split_kinds: description.split_kinds.map_or([usize::MAX, 0], |names| {
                 names.map(|name| crate::interface::message::index_of(name, P::Message::KINDS))
             }),
-            clients_on_network: P::CLIENTS_ON_NETWORK,
+            clients_on_network: P::TRAITS.clients_on_network,
             marks: P::MARKS,
             metrics: P::Problem::METRICS,
             properties: P::Problem::PROPERTIES,
-            detects_disk_loss: P::DETECTS_DISK_LOSS,
+            detects_disk_loss: P::TRAITS.detects_disk_loss,
             deploys_gracefully: description.deploys_gracefully,
-            is_machine: P::IS_MACHINE,
+            is_machine: P::TRAITS.is_machine,
             returns_disk_errors: P::returns_disk_errors(&self.config),
             clients_keep_connections: description.clients_keep_connections,
             leaves_on_stop: description.leaves_on_stop,
@@ -272,10 +272,10 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             refusal_is_result: P::Problem::REFUSAL_IS_RESULT,
             has_agents: P::Problem::HAS_AGENTS,
             has_commit_markers: P::HAS_COMMIT_MARKERS,
-            thinks_each_round: P::THINKS_EACH_ROUND,
-            rotates_leader: P::ROTATES_LEADER,
-            has_controller: P::HAS_CONTROLLER,
-            needs_true_time: P::NEEDS_TRUE_TIME,
+            thinks_each_round: P::TRAITS.thinks_each_round,
+            rotates_leader: P::TRAITS.rotates_leader,
+            has_controller: P::TRAITS.has_controller,
+            needs_true_time: P::TRAITS.needs_true_time,
             knows_writes: P::HAS_WRITE.is_some(),
             fetches: P::FETCHED.is_some(),
             clients_reach_both_sides: description.clients_reach_both_sides,

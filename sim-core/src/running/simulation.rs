@@ -147,7 +147,7 @@ pub trait Simulation: Send + Sync {
         None
     }
 
-    /// Returns the [controller](Protocol::HAS_CONTROLLER). What [`Entry::build`] returns does not count it in
+    /// Returns the [controller](crate::protocol::Traits::has_controller). What [`Entry::build`] returns does not count it in
     /// [`setup`](Self::setup).
     fn controller(&self) -> Option<NodeId> {
         None
@@ -161,11 +161,11 @@ pub trait Simulation: Send + Sync {
     fn implied_timeout(&self) -> Option<Duration> {
         None
     }
-    /// Returns whether a node that is stopped [hands anything over](Protocol::HANDS_OVER).
+    /// Returns whether a node that is stopped [hands anything over](crate::protocol::Traits::hands_over).
     fn hands_over(&self) -> bool {
         false
     }
-    /// Returns the [largest cluster](Protocol::MOST_NODES) that is known to fit into memory.
+    /// Returns the [largest cluster](crate::protocol::Traits::most_nodes) that is known to fit into memory.
     fn most_nodes(&self) -> u32 {
         u32::MAX
     }
@@ -304,10 +304,10 @@ impl Entry {
             mutants: P::MUTANTS,
             presets: P::PRESETS,
             marks: P::MARKS,
-            clients_on_network: P::CLIENTS_ON_NETWORK,
+            clients_on_network: P::TRAITS.clients_on_network,
             keys: |generator| {
                 let mut config = P::Config::json_schema(generator);
-                if P::HAS_CONTROLLER {
+                if P::TRAITS.has_controller {
                     config.insert("x-controller".to_owned(), true.into());
                 }
                 let mut load = <P::Problem as Problem>::Load::json_schema(generator);
@@ -372,7 +372,7 @@ impl<P: Protocol> Experiment<P> {
             messages: P::Message::KINDS,
             records: P::Record::KINDS,
             mutants: P::MUTANTS,
-            changes_members: P::CHANGES_MEMBERS,
+            changes_members: P::TRAITS.changes_members,
         };
         let Self { config, workload, load, setup } = self;
         let mut own = P::config_errors_with(config, cluster, extras);
@@ -383,7 +383,7 @@ impl<P: Protocol> Experiment<P> {
             errors.extend(setup.overlapping_groups());
         }
         for (place, spec) in setup.faults.iter().enumerate() {
-            if spec.fault.exit() == Exit::Reset && !P::IS_MACHINE {
+            if spec.fault.exit() == Exit::Reset && !P::TRAITS.is_machine {
                 errors.push(ConfigError {
                     path: format!("fault[{place}].how"),
                     reason: format!(
@@ -420,7 +420,7 @@ macro_rules! simulate {
         }
 
         fn event_cost(&self) -> u64 {
-            P::EVENT_COST.max(1).into()
+            P::TRAITS.event_cost.max(1).into()
         }
 
         fn trace(&self, seed: u64) -> (Outcome, Trace) {
@@ -500,11 +500,11 @@ macro_rules! simulate {
         }
 
         fn hands_over(&self) -> bool {
-            P::HANDS_OVER
+            P::TRAITS.hands_over
         }
 
         fn most_nodes(&self) -> u32 {
-            P::MOST_NODES
+            P::TRAITS.most_nodes
         }
 
         fn premises(&self) -> Premises {
@@ -512,7 +512,9 @@ macro_rules! simulate {
         }
 
         fn controller(&self) -> Option<NodeId> {
-            P::HAS_CONTROLLER.then(|| NodeId(self.experiment().setup.nodes.saturating_sub(1)))
+            P::TRAITS
+                .has_controller
+                .then(|| NodeId(self.experiment().setup.nodes.saturating_sub(1)))
         }
 
         fn edition(&self) -> Edition {
@@ -521,8 +523,12 @@ macro_rules! simulate {
 
         fn columns(&self) -> &'static [Column] {
             match P::Problem::columns(&self.experiment().load, &self.extras()) {
-                [rest @ .., last] if P::ROTATES_LEADER && last.metric == "failover_ms" => rest,
-                all if P::ROTATES_LEADER => all.strip_suffix(&Column::OF_LEADERS).unwrap_or(all),
+                [rest @ .., last] if P::TRAITS.rotates_leader && last.metric == "failover_ms" => {
+                    rest
+                }
+                all if P::TRAITS.rotates_leader => {
+                    all.strip_suffix(&Column::OF_LEADERS).unwrap_or(all)
+                }
                 all => all,
             }
         }
@@ -723,8 +729,8 @@ fn build<P: Protocol>(
     workload: &Settings,
     mut setup: Setup,
 ) -> Result<Box<dyn Simulation>, SettingsError> {
-    let without_controller = P::HAS_CONTROLLER.then(|| Box::new(setup.clone()));
-    setup.nodes = setup.nodes.saturating_add(P::HAS_CONTROLLER.into());
+    let without_controller = P::TRAITS.has_controller.then(|| Box::new(setup.clone()));
+    setup.nodes = setup.nodes.saturating_add(P::TRAITS.has_controller.into());
     let mut extras = Extras::of(&setup.corrections);
     let suggest = |error, keys| ExtraKeys::suggest(Some(keys), error);
     let in_protocol = |error| protocol_keys::<P>().fold(error, suggest).under("protocol");
@@ -740,7 +746,7 @@ fn build<P: Protocol>(
         *general = P::Problem::workload(replicas.cluster());
     }
     let mut more_load = Map::new();
-    read_workload(workload, setup, P::CLIENTS_ON_NETWORK, general, &mut |own| {
+    read_workload(workload, setup, P::TRAITS.clients_on_network, general, &mut |own| {
         let mut own = own.clone();
         for keys in load_keys::<P::Problem>() {
             let (others, more) = extras.take(Some(keys), &own)?;
@@ -759,7 +765,7 @@ fn protocol_keys<P: Protocol>() -> impl Iterator<Item = ExtraKeys> {
     P::EXTRA_KEYS
         .into_iter()
         .chain(P::MORE_KEYS.iter().copied())
-        .chain(P::HAS_PROCESSES.then_some(Process::KEYS))
+        .chain(P::TRAITS.has_processes.then_some(Process::KEYS))
 }
 
 fn load_keys<Pr: Problem>() -> impl Iterator<Item = ExtraKeys> {

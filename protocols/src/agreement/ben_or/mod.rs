@@ -42,6 +42,7 @@ use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     Assumptions, ConfigError, Context, Contract, Description, Mutant, Premises, Protocol, Stored,
+    Traits,
 };
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rising::{Readings, RisingNumber, Scope};
@@ -116,7 +117,7 @@ impl Protocol for BenOr {
             breaks: &[AGREEMENT, UNANIMITY],
         },
     ];
-    const MOST_NODES: u32 = 1_000_000;
+    const TRAITS: Traits = Traits { most_nodes: 1_000_000, ..Traits::USUAL };
     const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Decision;
     type Config = Config;

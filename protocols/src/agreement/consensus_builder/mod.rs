@@ -42,7 +42,9 @@ use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
-use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored};
+use sim_core::protocol::{
+    Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored, Traits,
+};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::report::Section;
 
@@ -95,7 +97,7 @@ pub enum Timer {
 
 impl Protocol for ConsensusBuilder {
     const NAME: &'static str = "consensus-builder";
-    const THINKS_EACH_ROUND: bool = true;
+    const TRAITS: Traits = Traits { thinks_each_round: true, most_nodes: 500, ..Traits::USUAL };
     const SUMMARY: &'static str = "consensus building: proposals, criteria and rounds of voting, \
                                    led by rotating facilitators";
     const MARKS: &'static [CoverageMark] = marks::MARKS;
@@ -112,7 +114,6 @@ impl Protocol for ConsensusBuilder {
             breaks: &[AGREEMENT, ONE_RECORD],
         },
     ];
-    const MOST_NODES: u32 = 500;
     const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Decision;
     type Config = Config;

@@ -36,6 +36,7 @@ use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     Assumptions, ConfigError, Context, Contract, Description, Mutant, Premises, Protocol, Stored,
+    Traits,
 };
 
 use crate::agreement::generals::{General, Timer};
@@ -74,7 +75,7 @@ impl Protocol for OralMessages {
             breaks: &[COMMANDER_VALIDITY, FAITHFUL_RELAYS],
         },
     ];
-    const MOST_NODES: u32 = 1_000_000;
+    const TRAITS: Traits = Traits { most_nodes: 1_000_000, ..Traits::USUAL };
     type Problem = Decision;
     type Config = Config;
     type Message = Message;

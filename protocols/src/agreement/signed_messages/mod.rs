@@ -33,6 +33,7 @@ use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     Assumptions, ConfigError, Context, Contract, Description, Mutant, Premises, Protocol, Stored,
+    Traits,
 };
 
 use crate::agreement::generals::{General, Timer};
@@ -76,7 +77,7 @@ impl Protocol for SignedMessages {
             breaks: &[AGREEMENT, SIGNED_BY_ENOUGH],
         },
     ];
-    const MOST_NODES: u32 = 1_000_000;
+    const TRAITS: Traits = Traits { most_nodes: 1_000_000, ..Traits::USUAL };
     type Problem = Decision;
     type Config = Config;
     type Message = Message;

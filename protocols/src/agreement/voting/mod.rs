@@ -42,7 +42,9 @@ use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::map::SortedMap;
-use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored};
+use sim_core::protocol::{
+    Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored, Traits,
+};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::report::Section;
 
@@ -133,8 +135,11 @@ impl Protocol for Voting {
     const NAME: &'static str = "voting";
     const SUMMARY: &'static str =
         "voting: one ballot per agent, decided by a quorum or a voting rule";
-    // Its runs are short, and checking the rule of each takes longer than their events.
-    const EVENT_COST: u32 = 16;
+    const TRAITS: Traits = Traits {
+        // Its runs are short, and checking the rule of each takes longer than their events.
+        event_cost: 16,
+        ..Traits::USUAL
+    };
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const MUTANTS: &'static [Mutant] = &[
         Mutant {

@@ -23,7 +23,9 @@ use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
-use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored};
+use sim_core::protocol::{
+    Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored, Traits,
+};
 use sim_core::protocol_event::ProtocolEvent;
 
 use crate::algorithms::bargain::Subgames;
@@ -53,7 +55,7 @@ impl Protocol for AlternatingOffers {
         summary: "a party that accepts an offer records its own next offer as agreed",
         breaks: &[AGREEMENT],
     }];
-    const THINKS_EACH_ROUND: bool = true;
+    const TRAITS: Traits = Traits { thinks_each_round: true, ..Traits::USUAL };
     type Problem = Bargaining;
     type Config = Config;
     type Message = Message;

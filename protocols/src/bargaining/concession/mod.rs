@@ -22,7 +22,9 @@ use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
-use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored};
+use sim_core::protocol::{
+    Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored, Traits,
+};
 use sim_core::protocol_event::ProtocolEvent;
 
 use crate::algorithms::bargain::{Move, Party, Proposals, Round, Table};
@@ -63,7 +65,7 @@ impl Protocol for Concession {
         summary: "a party that accepts a proposal records its own as agreed",
         breaks: &[AGREEMENT],
     }];
-    const THINKS_EACH_ROUND: bool = true;
+    const TRAITS: Traits = Traits { thinks_each_round: true, ..Traits::USUAL };
     type Problem = Bargaining;
     type Config = Config;
     type Message = Message;

@@ -22,7 +22,7 @@ use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     self, Assumptions, ClusterView, ConfigError, Contract, Mutant, Preset, Protocol, QuorumGroup,
-    Stored,
+    Stored, Traits,
 };
 use sim_core::rng::Ratio;
 use sim_core::time::Duration;
@@ -99,8 +99,7 @@ impl Protocol for Lease {
     ];
     const MARKS: &'static [CoverageMark] = marks::ALL;
     const PRESETS: &'static [Preset] = config::PRESETS;
-    const MOST_NODES: u32 = 1_000;
-    const ROTATES_LEADER: bool = true;
+    const TRAITS: Traits = Traits { rotates_leader: true, most_nodes: 1_000, ..Traits::USUAL };
     type Problem = Work;
     type Config = Config;
     type Message = Message;

@@ -17,7 +17,7 @@ use sim_core::call_failures::CallFailures;
 use sim_core::checker::NoInvariants;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
-use sim_core::protocol::{self, Assumptions, Contract, Protocol, Stored};
+use sim_core::protocol::{self, Assumptions, Contract, Protocol, Stored, Traits};
 use sim_core::providers::{Providers, Traffic};
 use sim_core::time::{Duration, Time};
 
@@ -117,7 +117,7 @@ impl Protocol for Pipeline {
     const NAME: &'static str = "pipeline";
     const SUMMARY: &'static str =
         "one program takes jobs through stages of agents, with budgets and checkpoints";
-    const MOST_NODES: u32 = 1;
+    const TRAITS: Traits = Traits { most_nodes: 1, ..Traits::USUAL };
     type Problem = Job;
     type Config = Config;
     type Message = Infallible;

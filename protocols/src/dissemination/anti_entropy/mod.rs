@@ -28,7 +28,9 @@ use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
-use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored};
+use sim_core::protocol::{
+    Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored, Traits,
+};
 use sim_core::rng::Random as _;
 use sim_core::time::Duration;
 
@@ -66,7 +68,7 @@ impl Protocol for AntiEntropy {
         summary: "a tombstone is dropped after a fixed time, even if a replica has not seen it",
         breaks: &[NO_RESURRECTION, CONVERGENCE],
     }];
-    const MOST_NODES: u32 = 3_000;
+    const TRAITS: Traits = Traits { most_nodes: 3_000, ..Traits::USUAL };
     type Problem = Directory;
     type Config = Config;
     type Message = Message;

@@ -35,7 +35,9 @@ use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
-use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored};
+use sim_core::protocol::{
+    Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored, Traits,
+};
 use sim_core::rising::{Readings, RisingNumber, Scope};
 use sim_core::time::Duration;
 
@@ -81,7 +83,7 @@ impl Protocol for Plumtree {
     const SUMMARY: &'static str = "Plumtree over HyParView: a broadcast tree in a random overlay";
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[KNOWN_RISES, CONFIRMED_RISES];
-    const EVENT_COST: u32 = 2;
+    const TRAITS: Traits = Traits { event_cost: 2, most_nodes: 1_000_000, ..Traits::USUAL };
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "PT1",
@@ -114,7 +116,6 @@ impl Protocol for Plumtree {
             breaks: &[COVERAGE],
         },
     ];
-    const MOST_NODES: u32 = 1_000_000;
     type Problem = Rumour;
     type Config = Config;
     type Message = Message;

@@ -28,6 +28,7 @@ use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     Assumptions, ConfigError, Context, Contract, Description, Mutant, Premises, Protocol, Stored,
+    Traits,
 };
 
 use crate::algorithms::opinion::Timing;
@@ -54,7 +55,7 @@ impl Protocol for ApproximateAgreement {
         },
         Mutant { id: "AA2", summary: "a node stops after one round", breaks: &[EPSILON_AGREEMENT] },
     ];
-    const MOST_NODES: u32 = 1_000;
+    const TRAITS: Traits = Traits { most_nodes: 1_000, ..Traits::USUAL };
     const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Estimation;
     type Config = Config;

@@ -22,7 +22,7 @@ use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    Assumptions, ConfigError, Context, Contract, Description, Premises, Protocol, Stored,
+    Assumptions, ConfigError, Context, Contract, Description, Premises, Protocol, Stored, Traits,
 };
 
 use crate::estimation::refinement::{Message, Pace, Record, Refinement, Rounds, Timer};
@@ -37,7 +37,8 @@ pub struct DeGroot {
 impl Protocol for DeGroot {
     const NAME: &'static str = "degroot";
     const SUMMARY: &'static str = "DeGroot's opinion dynamics: repeated weighted means of opinions";
-    const MOST_NODES: u32 = crate::algorithms::opinion::AGENTS_MAX as u32;
+    const TRAITS: Traits =
+        Traits { most_nodes: crate::algorithms::opinion::AGENTS_MAX as u32, ..Traits::USUAL };
     const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Estimation;
     type Config = Config;

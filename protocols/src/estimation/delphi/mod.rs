@@ -29,6 +29,7 @@ use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     Assumptions, ConfigError, Context, Contract, Description, Mutant, Premises, Protocol, Stored,
+    Traits,
 };
 use sim_core::protocol_event::ProtocolEvent;
 
@@ -70,7 +71,7 @@ impl Protocol for Delphi {
         summary: "the facilitator sends feedback before the closed round is on disk",
         breaks: &[INTEGRITY, EPSILON_AGREEMENT],
     }];
-    const MOST_NODES: u32 = 1_000;
+    const TRAITS: Traits = Traits { most_nodes: 1_000, ..Traits::USUAL };
     const HAS_COMMIT_MARKERS: bool = true;
     type Problem = Estimation;
     type Config = Config;

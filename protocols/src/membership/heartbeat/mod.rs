@@ -22,7 +22,7 @@ use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::NodeMap;
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    Assumptions, ConfigError, Context, Contract, Description, Protocol, Stored,
+    Assumptions, ConfigError, Context, Contract, Description, Protocol, Stored, Traits,
 };
 use sim_core::rng::{Random as _, Ratio};
 use sim_core::time::{Duration, DurationRange};
@@ -63,7 +63,7 @@ impl Protocol for Heartbeat {
     const NAME: &'static str = "heartbeat";
     const SUMMARY: &'static str =
         "membership by heartbeats to all, with a fixed timeout or φ accrual detector";
-    const EVENT_COST: u32 = 3;
+    const TRAITS: Traits = Traits { event_cost: 3, ..Traits::USUAL };
     type Problem = Membership;
     type Config = Config;
     type Message = Message;

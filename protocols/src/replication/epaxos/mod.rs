@@ -29,7 +29,7 @@ use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::{DenseMap, SortedMap};
 use sim_core::protocol::{
-    self, Assumptions, ConfigError, Contract, Mutant, Protocol, Request, Stored,
+    self, Assumptions, ConfigError, Contract, Mutant, Protocol, Request, Stored, Traits,
 };
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rising::{Readings, RisingNumber, Scope};
@@ -309,7 +309,7 @@ fn send_again(to: NodeId, message: Message, ctx: &mut Context<'_>) {
 impl Protocol for Epaxos {
     const NAME: &'static str = "epaxos";
     const SUMMARY: &'static str = "EPaxos*: a key–value store without a leader (Moraru and others 2013; Ryabinin and others 2025)";
-    const EVENT_COST: u32 = 2;
+    const TRAITS: Traits = Traits { event_cost: 2, most_nodes: 1_000, ..Traits::USUAL };
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "EP1",
@@ -356,7 +356,6 @@ impl Protocol for Epaxos {
     ];
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[APPLIED, DECIDED];
-    const MOST_NODES: u32 = 1_000;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads);
     type Problem = Kv;
     type Config = Config;

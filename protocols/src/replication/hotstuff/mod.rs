@@ -21,7 +21,7 @@ use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
-    self, Assumptions, ConfigError, Contract, Description, Mutant, Protocol, Stored,
+    self, Assumptions, ConfigError, Contract, Description, Mutant, Protocol, Stored, Traits,
 };
 use sim_core::rising::{Readings, RisingNumber, Scope};
 use sim_core::simulation::Entry;
@@ -106,7 +106,12 @@ impl ServesClients for HotStuff {
 
 impl Protocol for HotStuff {
     const NAME: &'static str = "hotstuff";
-    const ROTATES_LEADER: bool = true;
+    const TRAITS: Traits = Traits {
+        clients_on_network: true,
+        rotates_leader: true,
+        most_nodes: 2_000,
+        ..Traits::USUAL
+    };
     const SUMMARY: &'static str =
         "chained HotStuff: a Byzantine fault-tolerant log with linear messages (Yin et al. 2019)";
     const MUTANTS: &'static [Mutant] = &[
@@ -124,8 +129,6 @@ impl Protocol for HotStuff {
     ];
     const MARKS: &'static [CoverageMark] = Ordered::<layered::Layered>::MARKS;
     const RISING: &'static [RisingNumber] = &[VIEW, HEIGHT];
-    const CLIENTS_ON_NETWORK: bool = true;
-    const MOST_NODES: u32 = 2_000;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);
     const EXTRA_KEYS: Option<ExtraKeys> = Some(Submission::KEYS);
     const MORE_KEYS: &'static [ExtraKeys] = &[Rules::KEYS, Reputation::KEYS, config::Pool::KEYS];

@@ -22,7 +22,7 @@ use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
-    self, Assumptions, ConfigError, Contract, Description, Mutant, Preset, Protocol, Stored,
+    self, Assumptions, ConfigError, Contract, Description, Mutant, Preset, Protocol, Stored, Traits,
 };
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
@@ -90,10 +90,15 @@ impl ServesClients for Mysticeti {
 
 impl Protocol for Mysticeti {
     const NAME: &'static str = "mysticeti";
-    const ROTATES_LEADER: bool = true;
+    const TRAITS: Traits = Traits {
+        clients_on_network: true,
+        rotates_leader: true,
+        event_cost: 2,
+        most_nodes: 100,
+        ..Traits::USUAL
+    };
     const SUMMARY: &'static str =
         "Mysticeti-C: a Byzantine fault-tolerant log from a graph of blocks (Babel et al. 2023)";
-    const EVENT_COST: u32 = 2;
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "D01",
@@ -133,14 +138,12 @@ impl Protocol for Mysticeti {
     ];
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[ROUND, HEIGHT];
-    const CLIENTS_ON_NETWORK: bool = true;
     const PRESETS: &'static [Preset] = &[Preset {
         name: "sui",
         source: "MystenLabs/sui, consensus/config/src/parameters.rs of 2026; without the least time between rounds, \
                  50 ms",
         settings: "view_change_timeout = \"200ms\"\nleaders = 1\nleader_views = 1\nbatch = 512",
     }];
-    const MOST_NODES: u32 = 100;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);
     const EXTRA_KEYS: Option<ExtraKeys> = Some(Submission::KEYS);
     const MORE_KEYS: &'static [ExtraKeys] = &[Turns::KEYS, Rules::KEYS];

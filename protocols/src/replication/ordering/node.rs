@@ -11,7 +11,7 @@ use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
-    self, Assumptions, ConfigError, Contract, Description, Mutant, Protocol, Stored,
+    self, Assumptions, ConfigError, Contract, Description, Mutant, Protocol, Stored, Traits,
 };
 
 use super::OrderingProtocol;
@@ -84,13 +84,16 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         CoverageMark::RETRY_ANSWERED,
         BATCH_FETCHED,
     ];
-    const ROTATES_LEADER: bool = P::ROTATES_LEADER;
+    const TRAITS: Traits = Traits {
+        clients_on_network: true,
+        rotates_leader: P::ROTATES_LEADER,
+        event_cost: 2,
+        most_nodes: 500,
+        ..Traits::USUAL
+    };
     const EXTRA_KEYS: Option<ExtraKeys> = P::SETTINGS;
     const MORE_KEYS: &'static [ExtraKeys] =
         if P::PACING.is_some() { &[Turns::KEYS, Rules::KEYS, Reputation::KEYS] } else { &[] };
-    const CLIENTS_ON_NETWORK: bool = true;
-    const EVENT_COST: u32 = 2;
-    const MOST_NODES: u32 = 500;
     const PAYLOADS: Option<fn(&Envelope<P>) -> usize> = Some(payloads);
     type Problem = Log;
     type Config = Config;
@@ -132,7 +135,7 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
             errors.refuse("submit", "digests need clients that submit to all replicas; remove submit, or set mempool = \"shared\"");
         }
 
-        let least = (1..=Self::MOST_NODES).find(|n| P::faults(Cluster { n: *n }) > 0);
+        let least = (1..=Self::TRAITS.most_nodes).find(|n| P::faults(Cluster { n: *n }) > 0);
         if let Some(least) = least.filter(|least| cluster.n < *least) {
             let reason = format!(
                 "nodes is {}, but at least {least} replicas are needed to tolerate a Byzantine one",

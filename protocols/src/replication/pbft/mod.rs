@@ -32,7 +32,7 @@ use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     self, Assumptions, ConfigError, Contract, Description, DiskMark, Mutant, Protocol, Request,
-    Stored,
+    Stored, Traits,
 };
 use sim_core::rising::{Readings, RisingNumber};
 
@@ -104,12 +104,11 @@ impl<M: Machine> Protocol for Pbft<M> {
         }
         Kind::KeyValue => "a key–value store over PBFT; clients accept f+1 equal answers",
     };
-    const EVENT_COST: u32 = 2;
+    const TRAITS: Traits = Traits { clients_on_network: true, event_cost: 2, ..Traits::USUAL };
     const MUTANTS: &'static [Mutant] = invariants::MUTANTS;
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[VIEW, EXECUTED];
     const EXTRA_KEYS: Option<ExtraKeys> = Some(config::Pipeline::KEYS);
-    const CLIENTS_ON_NETWORK: bool = true;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads::<M>);
     const FETCHED: Option<sim_core::protocol::Fetched<Self>> =
         Some(|node, me, message| match node {

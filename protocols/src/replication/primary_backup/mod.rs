@@ -30,7 +30,7 @@ use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     self, Assumptions, ClusterView, ConfigError, Contract, Description, DiskMark, Mutant, Preset,
-    Protocol, QuorumGroup, Stored, VoterChange, Voters,
+    Protocol, QuorumGroup, Stored, Traits, VoterChange, Voters,
 };
 use sim_core::time::Duration;
 
@@ -135,13 +135,16 @@ impl Protocol for PrimaryBackup {
         },
     ];
     const MARKS: &'static [CoverageMark] = marks::ALL;
-    const HAS_PROCESSES: bool = true;
+    const TRAITS: Traits = Traits {
+        clients_on_network: true,
+        has_controller: true,
+        has_processes: true,
+        hands_over: true,
+        most_nodes: 500,
+        ..Traits::USUAL
+    };
     const PRESETS: &'static [Preset] = presets::ALL;
-    const MOST_NODES: u32 = 500;
-    const CLIENTS_ON_NETWORK: bool = true;
-    const HAS_CONTROLLER: bool = true;
     const HAS_COMMIT_MARKERS: bool = true;
-    const HANDS_OVER: bool = true;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads);
     const HAS_WRITE: Option<fn(&Self, OpId) -> bool> =
         Some(|node, op| node.replica().is_some_and(|replica| replica.log.position(op).is_some()));

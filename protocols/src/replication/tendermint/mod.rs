@@ -17,7 +17,7 @@ use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
     self, Assumptions, ClusterView, ConfigError, Contract, Description, Mutant, Preset, Protocol,
-    QuorumGroup, Stored,
+    QuorumGroup, Stored, Traits,
 };
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
@@ -80,10 +80,16 @@ impl ServesClients for Tendermint {
 
 impl Protocol for Tendermint {
     const NAME: &'static str = "tendermint";
-    const ROTATES_LEADER: bool = true;
+    const TRAITS: Traits = Traits {
+        clients_on_network: true,
+        has_processes: true,
+        rotates_leader: true,
+        event_cost: 2,
+        most_nodes: 500,
+        ..Traits::USUAL
+    };
     const SUMMARY: &'static str =
         "Tendermint: a Byzantine fault-tolerant log in rounds of votes (Buchman et al. 2018)";
-    const EVENT_COST: u32 = 2;
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "T01",
@@ -109,8 +115,6 @@ impl Protocol for Tendermint {
     const MARKS: &'static [CoverageMark] =
         &[CoverageMark::VIEW_CHANGED, CoverageMark::LEADER_CHANGED, CoverageMark::RETRY_ANSWERED];
     const RISING: &'static [RisingNumber] = &[HEIGHT, ROUND];
-    const CLIENTS_ON_NETWORK: bool = true;
-    const HAS_PROCESSES: bool = true;
     const PRESETS: &'static [Preset] = &[Preset {
         name: "cometbft",
         source: "CometBFT 0.38, config/config.go and p2p/transport.go; under load, only Linux gives up on a peer; the start-up was measured",
@@ -119,7 +123,6 @@ impl Protocol for Tendermint {
                    empty_blocks = \"always\"\nflush_throttle = \"100ms\"\ngossip_sleep = \"100ms\"\n\
                    start_up = \"70ms\"\npeer_timeout = \"924600ms\"\ndial_timeout = \"1s\"",
     }];
-    const MOST_NODES: u32 = 500;
     const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);
     const MORE_KEYS: &'static [ExtraKeys] = &[Rules::KEYS];
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);

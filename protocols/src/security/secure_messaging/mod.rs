@@ -57,6 +57,7 @@ use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     self, Assumptions, ConfigError, Contract, Description, Mutant, Premises, Protocol, Stored,
+    Traits,
 };
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
@@ -123,7 +124,8 @@ impl Protocol for SecureMessaging {
     const SUMMARY: &'static str = "secure messaging: signatures, capabilities and an audit log";
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[REVOCATION_LIST];
-    const EVENT_COST: u32 = 2;
+    const TRAITS: Traits =
+        Traits { needs_true_time: true, event_cost: 2, most_nodes: 1_000, ..Traits::USUAL };
     const MUTANTS: &'static [Mutant] = &[
         Mutant {
             id: "S01",
@@ -162,8 +164,6 @@ impl Protocol for SecureMessaging {
         },
         Mutant { id: "S09", summary: "an expired capability is accepted", breaks: &[AUTHORITY] },
     ];
-    const MOST_NODES: u32 = 1_000;
-    const NEEDS_TRUE_TIME: bool = true;
     type Problem = Problem;
     type Config = Config;
     type Message = Message;

@@ -45,7 +45,7 @@ use sim_core::digest::Digest;
 use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::protocol::{
-    self, ConfigError, Contract, Description, Mutant, Preset, Protocol, Stored,
+    self, ConfigError, Contract, Description, Mutant, Preset, Protocol, Stored, Traits,
 };
 use sim_core::time::Duration;
 
@@ -171,9 +171,13 @@ impl Protocol for QuorumStore {
             breaks: &[TERMINATION],
         },
     ];
-    const HAS_PROCESSES: bool = true;
+    const TRAITS: Traits = Traits {
+        clients_on_network: true,
+        has_processes: true,
+        most_nodes: 2_000,
+        ..Traits::USUAL
+    };
     const PRESETS: &'static [Preset] = presets::PRESETS;
-    const MOST_NODES: u32 = 2_000;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads);
     const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);
     type Problem = Register;
@@ -182,7 +186,6 @@ impl Protocol for QuorumStore {
     type Timer = Timer;
     type Record = Record;
     type Monitor = NoInvariants;
-    const CLIENTS_ON_NETWORK: bool = true;
 
     fn contract(config: &Config, cluster: Cluster) -> Contract {
         config.contract(cluster)

@@ -14,7 +14,7 @@ use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::latency::Latency;
 use sim_core::problem::Promise;
-use sim_core::protocol::{Assumptions, Context, Contract, Protocol, Stored};
+use sim_core::protocol::{Assumptions, Context, Contract, Protocol, Stored, Traits};
 use sim_core::rng::Random as _;
 use sim_core::time::Duration;
 
@@ -59,7 +59,7 @@ impl Protocol for Server {
     const NAME: &'static str = "server";
     const SUMMARY: &'static str =
         "a single-server queue, to validate the simulator against closed-form results";
-    const MOST_NODES: u32 = 5_000_000;
+    const TRAITS: Traits = Traits { most_nodes: 5_000_000, ..Traits::USUAL };
     type Problem = Service;
     type Config = Config;
     type Message = Infallible;

@@ -19,7 +19,7 @@ use sim_core::machine::MachineEvent;
 use sim_core::machine::words::{LOSES, RESETS};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
-    Assumptions, ConfigError, Context, Contract, Description, DiskMark, Protocol, Stored,
+    Assumptions, ConfigError, Context, Contract, Description, DiskMark, Protocol, Stored, Traits,
 };
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
@@ -314,10 +314,9 @@ impl Protocol for Hosted {
     const NAME: &'static str = "closures";
     const SUMMARY: &'static str = "the async code of a test";
     const MARKS: &'static [CoverageMark] = &[DISK, CoverageMark::LOCAL_READ];
-    const CLIENTS_ON_NETWORK: bool = true;
+    const TRAITS: Traits =
+        Traits { clients_on_network: true, is_machine: true, event_cost: 20, ..Traits::USUAL };
     const HAS_COMMIT_MARKERS: bool = true;
-    const IS_MACHINE: bool = true;
-    const EVENT_COST: u32 = 20;
     type Problem = Tested;
     type Config = Config;
     type Message = Packet;

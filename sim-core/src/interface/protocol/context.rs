@@ -69,7 +69,7 @@ impl<P: Protocol> Context<'_, P> {
     }
 
     /// Returns the client that this node is, if it is not in the cluster; see
-    /// [`Protocol::CLIENTS_ON_NETWORK`].
+    /// [`Traits::clients_on_network`](super::Traits::clients_on_network).
     #[inline]
     pub const fn client(&self) -> Option<ClientId> {
         self.call.common.cluster.client_at(self.call.me)

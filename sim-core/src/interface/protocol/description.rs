@@ -10,7 +10,7 @@ pub type TimerPurpose<P> = fn(&P, <P as Protocol>::Timer) -> Option<String>;
 
 /// The result of [`Protocol::describe`]. Begin with the default, and set the fields that apply.
 ///
-/// A new fact about protocols becomes a field here, so the trait does not grow and no implementation breaks.
+/// A new fact about configurations becomes a field here, so the trait does not grow and no implementation breaks.
 #[non_exhaustive]
 pub struct Description<P: Protocol> {
     /// What the guarantees assume of clocks and requests, beside the contract.
