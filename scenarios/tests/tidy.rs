@@ -355,7 +355,7 @@ fn every_protocol_has_its_tests_beside_it() {
 
 #[test]
 fn the_code_map_names_every_module() {
-    let page = fs::read_to_string(root().join("docs/reference/code-map.md")).expect("the page");
+    let page = fs::read_to_string(root().join(".github/code-map.md")).expect("the page");
     let map = page.as_str();
     let sources = sources();
     let expect_named = |place: &str, modules: Vec<String>| {

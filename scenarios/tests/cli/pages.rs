@@ -78,7 +78,7 @@ fn pages() -> Vec<String> {
         "docs/reference/search.md",
         "docs/reference/synod-test.md",
         "docs/reference/simulated-linux.md",
-        "docs/reference/code-map.md",
+        ".github/code-map.md",
         "docs/reference/exit-codes.md",
         "docs/reference/statistics.md",
         "docs/reference/published-results.md",
