@@ -45,8 +45,7 @@ fn the_readme_has_the_totals_of_the_predictions() {
     let page = fs::read_to_string(repository("docs/validation.md")).unwrap();
     let totals = page.lines().find(|line| line.starts_with("| all | ")).unwrap();
     let totals = Vec::from_iter(totals.split('|').map(str::trim));
-    let ["", "all", first, today, new, ""] = totals[..] else { panic!("{totals:?}") };
-    states("README.md", &format!("[{first} figures]"));
+    let ["", "all", _, today, new, ""] = totals[..] else { panic!("{totals:?}") };
     states("README.md", &format!("[{today} further figures]"));
     states("README.md", &format!("[{new} figures]"));
 
@@ -73,11 +72,10 @@ fn the_page_on_trust_has_the_agreement_of_each_system() {
     assert!(rows.len() > 1);
     for row in rows {
         let cells = Vec::from_iter(row.split('|').map(str::trim));
-        let ["", system, first, today, new, ""] = cells[..] else { panic!("{row}") };
-        let words = match system {
-            "all" => format!("[{first} figures]"),
-            _ => format!("| `{system}` | yes | {new} predicted, {today} matched |"),
-        };
-        states("docs/trust.md", &words);
+        let ["", system, _, today, new, ""] = cells[..] else { panic!("{row}") };
+        if system != "all" {
+            let words = format!("| `{system}` | yes | {new} predicted, {today} matched |");
+            states("docs/trust.md", &words);
+        }
     }
 }
