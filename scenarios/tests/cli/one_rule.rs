@@ -133,6 +133,7 @@ fn a_search_first_tests_what_is_written() {
         ("fuzz pbft nodes=4 byzantine=2 seeds=5 --events 2000", 10, "synod sweep"),
         ("fuzz raft crash=3 for=20s duration=24s seeds=2 --events 2000", 20, "UNDECIDED"),
         ("fuzz raft crash=3 stalled=always seeds=2 --events 300000", 0, "No violation"),
+        ("fuzz raft crash=1 stalled=always seeds=2 --events 300000", 0, "No violation"),
         ("fuzz raft crash=leader --max-time 1ns", 20, "--max-time ended it"),
     ]);
 }

@@ -32,10 +32,10 @@ pub(super) struct Unmet {
     pub(super) is_worth_a_search: bool,
 }
 
-/// Whether a scenario names faults, or expects more than a pass.
+/// Whether a scenario names faults, or expects more than a pass or a failure.
 pub(super) fn is_tested(scenario: &Scenario) -> bool {
     scenario.points.iter().any(|point| !point.simulation.setup().faults.is_empty())
-        || scenario.expectations.iter().any(|it| !it.claim.is_of_pass())
+        || scenario.expectations.iter().any(|it| !it.claim.is_of_pass() && !it.claim.is_failure())
 }
 
 /// Judges a scenario as `test` does, within the time of the search.
@@ -49,7 +49,9 @@ pub(super) fn unmet(
         return Ok(None);
     }
     // A plan takes the points of its scenario, which the search still needs.
-    let (again, _) = scenario::reopen(&[scenario.recorded()], edits, false)?;
+    let (mut again, _) = scenario::reopen(&[scenario.recorded()], edits, false)?;
+    // An expected failure is still excused. But a search is how a user tries its fix, so it may be gone.
+    again[0].expectations.retain(|it| !it.claim.is_failure());
     let study = Study::of_scenario(Plan::new(again, None)?);
 
     let stopped = AtomicBool::new(watch.is_stopped());
