@@ -95,29 +95,6 @@ pub mod validation;
 #[doc(inline)]
 pub use problems::{algorithms, problem};
 
-// A module has a path without its family too, which programs outside this workspace use.
-#[doc(no_inline)]
-pub use self::algorithms::{
-    audit, bargain, capability, credential, criteria, election, opinion, quorum, staleness,
-};
-#[doc(no_inline)]
-pub use self::support::awaited;
-#[cfg(feature = "built-in")]
-#[doc(no_inline)]
-pub use self::{
-    agreement::{ben_or, consensus_builder, generals, oral_messages, signed_messages, voting},
-    bargaining::{alternating_offers, concession, negotiation},
-    dissemination::{anti_entropy, bracha, gossip, plumtree},
-    estimation::{approximate_agreement, degroot, delphi, refinement},
-    membership::{heartbeat, swim},
-    replication::{
-        epaxos, hotstuff, machine, mysticeti, paxos, pbft, raft, tendermint, viewstamped,
-    },
-    security::secure_messaging,
-    storage::{abd, crdt, quorum_store},
-    validation::server,
-};
-
 use sim_core::simulation::Entry;
 
 /// Every protocol, by its name in scenario files.

@@ -76,7 +76,7 @@ pub fn render(dir: &Path) -> Result<Rendered, Error> {
 /// # Errors
 ///
 /// As [`render`].
-pub fn render_charts(dir: &Path, specs: &[ChartSpec], with_usual: bool) -> Result<Rendered, Error> {
+fn render_charts(dir: &Path, specs: &[ChartSpec], with_usual: bool) -> Result<Rendered, Error> {
     let asked = |spec: &ChartSpec| Asked { is_printed: !with_usual, ..spec.clone().into() };
     render_asked(dir, &specs.iter().map(asked).collect::<Vec<_>>(), with_usual)
 }
@@ -162,7 +162,7 @@ fn folder(path: PathBuf) -> Result<PathBuf, Error> {
 /// # Errors
 ///
 /// As [`render`].
-pub fn render_asked(dir: &Path, asked: &[Asked], with_usual: bool) -> Result<Rendered, Error> {
+fn render_asked(dir: &Path, asked: &[Asked], with_usual: bool) -> Result<Rendered, Error> {
     Charts::read(dir, asked, with_usual)?.write()
 }
 

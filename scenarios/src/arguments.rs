@@ -21,7 +21,7 @@ use crate::runs::precision::Precision;
 use crate::runs::shard::Shard;
 use crate::runs::verify::Verify;
 
-pub use self::words::{Color, Export, Format, Topic};
+pub(crate) use self::words::{Color, Export, Format, Topic};
 pub(crate) use self::words::{Listing, step_kinds};
 
 // Which scenario, and what is laid over it.

@@ -25,7 +25,7 @@ use crate::commands::{self, Command, Invocation};
 use crate::load::{as_written, catalog};
 
 /// What the program says if nothing was asked.
-pub const FIRST_SCREEN: &str = "\
+pub(crate) const FIRST_SCREEN: &str = "\
 Synod is a deterministic simulator for the protocols by which servers and agents
 agree. It injects faults, checks safety and liveness, and measures the cost.
 

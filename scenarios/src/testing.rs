@@ -112,9 +112,7 @@ pub struct Found {
     /// What its runs of machines have shown.
     pub evidence: Evidence,
     /// The runs with faults during the start-up, if it has one.
-    pub first_boots: Option<u64>,
-    /// The operations that have succeeded in a run without faults, and all of that run.
-    pub calm_operations: [u64; 2],
+    pub(crate) first_boots: Option<u64>,
     /// The number of the first case that it has not tried.
     pub next: u64,
     /// Each kept case that was run, with the digests that it has recorded; see [`Task::files`].
@@ -158,7 +156,7 @@ impl Counterexample {
 
     /// The steps of its trace that led to a safety violation, with the fields that each changed. `None` for another
     /// failure, and for code whose state Synod cannot see.
-    pub fn explanation(&self, steps: &[Step]) -> Option<Vec<String>> {
+    pub(crate) fn explanation(&self, steps: &[Step]) -> Option<Vec<String>> {
         if self.outcome.verdict != Verdict::Unsafe || !Policy::of(self.point.entry).sees_inside {
             return None;
         }
@@ -370,7 +368,6 @@ impl<'a> Client<'a> {
             simulated: tally.simulated,
             first_boots: (!has_job && !policy.start_up(point).is_zero())
                 .then_some(tally.first_boots),
-            calm_operations: tally.calm_operations,
             evidence: tally.evidence,
             has_job,
             faults,

@@ -30,7 +30,7 @@ pub enum Timer {
 
 /// What a general keeps, whichever way the orders travel.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub struct General {
+pub(crate) struct General {
     /// The round that runs, from 1; `None` once the last is over, and for who missed the first.
     round: Option<u32>,
     /// How many options there are, once the application or another general has named one.

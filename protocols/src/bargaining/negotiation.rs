@@ -28,7 +28,7 @@ const ROUNDS_AHEAD: u64 = 10;
 
 /// The timers of a party.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub enum Timer {
+pub(crate) enum Timer {
     /// When to say what it proposes in this round: at the end of its model call, or again.
     Repeat,
     /// When it breaks down.

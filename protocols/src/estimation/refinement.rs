@@ -20,7 +20,7 @@ use crate::problem::estimate::{Begin, Estimate, Estimation};
 use crate::support::awaited::Awaited;
 
 /// The most rounds; words for later ones are not kept.
-pub const ROUNDS_MAX: u32 = 1 << 12;
+pub(crate) const ROUNDS_MAX: u32 = 1 << 12;
 
 /// A frame with sender, receiver, round and number.
 const BYTES: u32 = 40;
@@ -117,7 +117,7 @@ pub(crate) trait Refinement:
 
 /// What a node keeps of the rounds.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
-pub struct Rounds {
+pub(crate) struct Rounds {
     /// What it was asked, with the number of rounds that follows.
     begun: Option<(Begin, u32)>,
     /// Its number of each round.
@@ -141,7 +141,7 @@ impl Rounds {
     }
 
     /// Its number of each round so far.
-    pub fn said(&self) -> &[i64] {
+    pub(crate) fn said(&self) -> &[i64] {
         &self.said
     }
 

@@ -7,7 +7,7 @@ use crate::problem::kv::Response;
 
 /// What one replica said of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct Answer {
+pub(crate) struct Answer {
     /// Who said it.
     pub replica: NodeId,
     /// The view that the replica was in.
@@ -20,14 +20,14 @@ pub struct Answer {
 
 /// The answers to the operations of one client.
 #[derive(Clone, Debug, Hash, Default)]
-pub struct Answers {
+pub(crate) struct Answers {
     /// By operation that has no answer to believe.
     open: SortedMap<OpId, Vec<Answer>>,
 }
 
 impl Answers {
     /// Expects answers to an operation. Returns whether it was requested before.
-    pub fn expect(&mut self, op: OpId) -> bool {
+    pub(crate) fn expect(&mut self, op: OpId) -> bool {
         let is_known = self.open.contains_key(&op);
         self.open.entry(op).or_default();
         is_known
@@ -35,7 +35,7 @@ impl Answers {
 
     /// Counts an answer; of each replica the last one counts. Once more than `liars` replicas agree,
     /// returns the lowest view that they were in.
-    pub fn hear(&mut self, op: OpId, answer: Answer, liars: u32) -> Option<u64> {
+    pub(crate) fn hear(&mut self, op: OpId, answer: Answer, liars: u32) -> Option<u64> {
         let answers = self.open.get_mut(&op)?;
         answers.retain(|known| known.replica != answer.replica);
         answers.push(answer);

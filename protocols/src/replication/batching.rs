@@ -4,7 +4,7 @@ use sim_core::time::Duration;
 
 /// What to do after a request came.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Due {
+pub(crate) enum Due {
     /// The batch is full: propose it.
     Now,
     /// It is the first one: propose the batch after this time. After none, that is once the node has dealt with
@@ -16,7 +16,7 @@ pub enum Due {
 
 /// The requests that wait for their batch.
 #[derive(Clone, Debug, Hash)]
-pub struct Batching<T> {
+pub(crate) struct Batching<T> {
     waiting: Vec<T>,
 }
 
@@ -28,7 +28,7 @@ impl<T> Default for Batching<T> {
 
 impl<T> Batching<T> {
     /// Adds a request to a batch of at most so many.
-    pub fn add(&mut self, request: T, most: u32, delay: Duration) -> Due {
+    pub(crate) fn add(&mut self, request: T, most: u32, delay: Duration) -> Due {
         self.waiting.push(request);
         match self.waiting.len() {
             count if count >= most as usize => Due::Now,
@@ -38,12 +38,12 @@ impl<T> Batching<T> {
     }
 
     /// Whether such a request waits.
-    pub fn has(&self, is_it: impl FnMut(&T) -> bool) -> bool {
+    pub(crate) fn has(&self, is_it: impl FnMut(&T) -> bool) -> bool {
         self.waiting.iter().any(is_it)
     }
 
     /// Takes the batch out.
-    pub fn take(&mut self) -> Vec<T> {
+    pub(crate) fn take(&mut self) -> Vec<T> {
         std::mem::take(&mut self.waiting)
     }
 }

@@ -4,15 +4,14 @@
 use sim_core::id::{Cluster, NodeId};
 
 pub use super::ordering::client::{Client, Reply};
-pub use super::ordering::invariants::{
-    CERTIFICATE_UNIQUENESS, COMMITTED_AGREEMENT, Invariants, Milestone,
-};
-pub use super::ordering::transactions::Transactions;
+pub(crate) use super::ordering::invariants::COMMITTED_AGREEMENT;
+pub use super::ordering::invariants::{CERTIFICATE_UNIQUENESS, Invariants, Milestone};
+pub(crate) use super::ordering::transactions::Transactions;
 
 /// When a replica that hears nothing asks another whether it missed something. Nobody else can know that it
 /// did, if the last request came while it was cut off.
 #[derive(Clone, Copy, Debug, Hash, Default)]
-pub struct IdlePoll {
+pub(crate) struct IdlePoll {
     looks: u32,
     asked: u32,
 }
@@ -22,12 +21,12 @@ impl IdlePoll {
     const RAREST: u32 = 16;
 
     /// There was progress.
-    pub const fn reset(&mut self) {
+    pub(crate) const fn reset(&mut self) {
         self.looks = 0;
     }
 
     /// Some time passed in silence. Returns whom to ask, the others in turn.
-    pub fn look(&mut self, me: NodeId, cluster: Cluster) -> Option<NodeId> {
+    pub(crate) fn look(&mut self, me: NodeId, cluster: Cluster) -> Option<NodeId> {
         self.looks = self.looks.saturating_add(1);
         let is_due = self.looks > 1 && self.looks.is_power_of_two() && self.looks < Self::RAREST
             || self.looks.is_multiple_of(Self::RAREST);

@@ -93,9 +93,6 @@ pub trait Machine: Clone + Debug + Default + Hash + Send + 'static {
     }
 }
 
-/// What a protocol over machine `M` tells its application.
-pub type Told<M> = <<M as Machine>::Problem as Problem>::Indication;
-
 /// The machine of the log itself: its state is what was delivered, which the protocol keeps anyway.
 #[derive(Clone, Copy, Debug, Default, Hash)]
 pub struct Journal;

@@ -7,7 +7,7 @@ use sim_core::protocol_event::ProtocolEvent;
 
 /// The outcome, once it is there, and the requests that wait for it.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub struct Awaited<I> {
+pub(crate) struct Awaited<I> {
     outcome: Option<I>,
     waiting: Vec<OpId>,
 }
@@ -20,12 +20,12 @@ impl<I> Default for Awaited<I> {
 
 impl<I: Copy> Awaited<I> {
     /// What came, if it came.
-    pub const fn outcome(&self) -> Option<I> {
+    pub(crate) const fn outcome(&self) -> Option<I> {
         self.outcome
     }
 
     /// Whether it came.
-    pub const fn has_come(&self) -> bool {
+    pub(crate) const fn has_come(&self) -> bool {
         self.outcome.is_some()
     }
 

@@ -16,7 +16,8 @@ use sim_core::setup::{Gst, Setup};
 use sim_core::simulation::Simulation;
 use sim_core::time::{Duration, Time};
 
-pub use crate::codec::{slice_at, slice_ns};
+pub(crate) use crate::codec::slice_at;
+pub use crate::codec::slice_ns;
 use crate::guard::shielded;
 use crate::outage::{self, OUTAGE};
 use crate::service::Service;
@@ -24,7 +25,7 @@ use crate::stats::{CensoredHistogram, Histogram, MeanShare, Observation, Proport
 pub use crate::timeline::{Slice, Timeline};
 
 /// The metrics that the summary of a sweep shows, where runs have them.
-pub const HEADLINES: [&str; 5] = Metrics::HEADLINES;
+pub(crate) const HEADLINES: [&str; 5] = Metrics::HEADLINES;
 
 /// How many of a problem's own metrics the summary shows: the others are in the tables.
 const OWN_HEADLINES: usize = 3;
@@ -426,7 +427,7 @@ impl Aggregate {
 
 /// Whether a metric is a time. Those of unsafe runs are not pooled with those of other runs: a wrong answer can
 /// be fast. The span of lost writes is the size of a violation, and so none.
-pub fn is_time(metric: &str) -> bool {
+pub(crate) fn is_time(metric: &str) -> bool {
     let is_size = metric == sim_core::meaning::Described::LOST_SPAN.metric.name;
     metric.ends_with("_ms") && !is_size || metric == OUTAGE
 }

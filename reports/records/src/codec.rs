@@ -564,7 +564,7 @@ pub fn slice_ns(setup: &Setup) -> u64 {
 }
 
 /// The slice in which an instant lies; the last one takes what the division left over.
-pub fn slice_at(at: Time, slice_ns: u64) -> usize {
+pub(crate) fn slice_at(at: Time, slice_ns: u64) -> usize {
     ((at.as_nanos() / slice_ns) as usize).min(Outcome::BUCKETS - 1)
 }
 

@@ -8,7 +8,7 @@ use sim_core::meaning::Described;
 use sim_core::outcome::Metric;
 use sim_core::places::{Place, of_place};
 
-use crate::stats::{CensoredSample, Observation};
+use crate::stats::Observation;
 
 /// The name of the outage among metrics. It is a time in milliseconds.
 pub const OUTAGE: &str = "outage";
@@ -38,13 +38,6 @@ pub const USUAL_LATENCY: &str = Described::USUAL_LATENCY.metric.name;
 
 /// A wait of up to so many usual latencies is ordinary.
 pub const ORDINARY: f64 = 3.0;
-
-/// Whether the longest wait of each of some runs is ordinary latency, and so no outage, given their usual latencies.
-pub fn is_ordinary(waits: &[Observation], usual: &[Observation]) -> bool {
-    let Some(usual) = CensoredSample::new(usual.iter().copied()).median() else { return false };
-    // A wait that is still open at the end is a lower bound, but every run under load ends with a short one.
-    !waits.is_empty() && waits.iter().all(|wait| wait.value <= ORDINARY * usual.value)
-}
 
 /// Whether a metric is the outage of one region.
 pub fn is_of_region(metric: &str) -> bool {

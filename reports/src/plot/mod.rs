@@ -65,13 +65,13 @@ mod tests;
 pub use crate::size::{Fit, Frame};
 pub use frontier::{Frontier, FrontierCell, Worst};
 pub(crate) use palette::page_colours;
-pub use palette::themed;
+pub(crate) use palette::themed;
 pub(crate) use pictured::pictured;
 pub(crate) use raster::{contact_sheet, outlined};
 pub use raster::{pdf, png};
 pub use scale::Axis;
 pub use sheet::Size;
-pub use spec::{Asked, ChartSpec, Statistic, drawn};
+pub use spec::{Asked, ChartSpec, Statistic};
 pub(crate) use verdicts::sentence;
 
 use crate::error::Error;
@@ -145,14 +145,6 @@ pub const CHARTS: &[Chart] = &[
     throughput::CHART,
     latency_over_time::CHART,
 ];
-
-/// Draws a chart that somebody asks for, or says what it lacks.
-///
-/// # Errors
-/// When the drawing library refuses.
-pub fn asked(spec: &ChartSpec, tables: &Tables) -> Result<Drawing, Error> {
-    Asked::from(spec.clone()).draw(tables)
-}
 
 impl Asked {
     /// Draws it, or says what it lacks.

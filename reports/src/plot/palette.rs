@@ -54,7 +54,7 @@ const THEME: [(&str, &str, &str); 12] = [
 /// The page may override the variables (`--synod-ink`, `--synod-paper`, `--synod-series-1`, …) on
 /// any element around the figure. The files written beside a sweep are not themed, because not
 /// every program that shows an SVG knows variables.
-pub fn themed(svg: &str) -> String {
+pub(crate) fn themed(svg: &str) -> String {
     let mut themed = svg.to_owned();
     let mut dark = String::new();
     for (light, variable, value) in THEME {

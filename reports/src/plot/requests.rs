@@ -12,7 +12,7 @@ use crate::error::Error;
 use crate::size::Frame;
 
 /// The name of the picture, as in `fig-requests.svg`.
-pub const NAME: &str = "requests";
+pub(crate) const NAME: &str = "requests";
 
 /// The height of the panel, usually and at least.
 const PANEL: [f64; 2] = [240.0, 120.0];

@@ -210,14 +210,6 @@ struct View<'a> {
     runs: &'a Runs,
 }
 
-/// Draws a chart, or says what it lacks.
-///
-/// # Errors
-/// When the drawing library refuses.
-pub fn drawn(spec: &ChartSpec, runs: &Runs) -> Result<Drawing, Error> {
-    Asked::from(spec.clone()).metrics(runs)
-}
-
 /// The keys that tell panels apart, and those that tell the curves of a panel apart.
 fn dealt_out(asked: &Asked, runs: &Runs, points: &[&Point], x: Option<Key>) -> [Vec<Key>; 2] {
     let spec = &asked.spec;

@@ -588,6 +588,10 @@ fn a_loss_rate_at_which_half_the_runs_answer_nothing_has_no_median() {
     assert!(drawing.pictures[0].caption.contains("without this latency count as slower"));
 }
 
+fn drawn(spec: &ChartSpec, runs: &Runs) -> Result<Drawing, Error> {
+    Asked::from(spec.clone()).metrics(runs)
+}
+
 /// A chart of the median latency over loss.
 fn asked(size: Size) -> ChartSpec {
     ChartSpec {

@@ -18,9 +18,9 @@ pub use latency::LatencyRow;
 pub use pooled::{FaultRow, HistRow, TimelineRow};
 pub use quorums::QuorumRow;
 pub use run::{
-    CENSORED, Column, Counted, FINGERPRINT, IDENTITY, MOST_READ, Point, Run, Runs, VERDICT,
-    VERDICTS, Verdict,
+    CENSORED, Column, Counted, FINGERPRINT, IDENTITY, Point, Run, Runs, VERDICT, Verdict,
 };
+pub(crate) use run::{MOST_READ, VERDICTS};
 pub use series::SeriesRow;
 pub use service::ServiceRow;
 

@@ -28,7 +28,7 @@ pub const FINGERPRINT: [&str; 3] = ["events_count", "trace_hash", "run_hash"];
 pub const CENSORED: &str = "_censored";
 
 /// The verdicts in the order in which tables list them.
-pub const VERDICTS: [Verdict; Verdict::ALL.len()] = [
+pub(crate) const VERDICTS: [Verdict; Verdict::ALL.len()] = [
     Verdict::Pass,
     Verdict::Unsafe,
     Verdict::Stalled,
@@ -90,12 +90,12 @@ pub struct Point {
 
 /// How many runs are read with their metrics. Beyond, more of them say nothing new of a distribution, and
 /// no machine has room for all.
-pub const MOST_READ: u64 = 1_000_000;
+pub(crate) const MOST_READ: u64 = 1_000_000;
 
 /// Runs of a point that are counted without their metrics.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Counted {
-    /// How many have each of the [`VERDICTS`].
+    /// How many have each of the `VERDICTS`.
     pub verdicts: [u64; VERDICTS.len()],
     /// How many of the unsafe ones had faults beyond the assumptions.
     pub exceeded: u64,
@@ -110,7 +110,7 @@ pub struct Runs {
     pub metrics: Vec<String>,
     /// The points.
     pub points: Vec<Point>,
-    /// By point: the runs after the first [`MOST_READ`].
+    /// By point: the runs after the first `MOST_READ`.
     pub counted: BTreeMap<String, Counted>,
 }
 

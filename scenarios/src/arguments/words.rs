@@ -6,7 +6,7 @@ use sim_core::trace::StepKind;
 
 /// How results are written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum Format {
+pub(crate) enum Format {
     /// Plain text.
     Human,
     /// One JSON document.
@@ -17,7 +17,7 @@ pub enum Format {
 
 /// When to use colours.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum Color {
+pub(crate) enum Color {
     /// If the terminal supports colours.
     Auto,
     /// Always.
@@ -28,7 +28,7 @@ pub enum Color {
 
 /// The formats that a trace can be written in.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum Export {
+pub(crate) enum Export {
     /// One line of text per step.
     Text,
     /// One JSON object per line.
@@ -60,7 +60,7 @@ pub(crate) fn step_kinds() -> impl TypedValueParser<Value = StepKind> {
 
 /// What can be listed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub enum Topic {
+pub(crate) enum Topic {
     /// Protocols and the problems that they solve.
     Protocols,
     /// Built-in scenarios.

@@ -56,7 +56,7 @@ impl Diagnostic {
 
     /// The same, with what to do about it if nothing says so yet.
     #[must_use]
-    pub fn or_help(self, help: &str) -> Self {
+    pub(crate) fn or_help(self, help: &str) -> Self {
         if self.helps.is_empty() { self.help(help) } else { self }
     }
 
@@ -83,12 +83,12 @@ impl Diagnostic {
     }
 
     /// The place of the key that nobody knows, if that is what is wrong.
-    pub fn unknown_key(&self) -> Option<Origin> {
+    pub(crate) fn unknown_key(&self) -> Option<Origin> {
         (self.code == "E0107").then_some(self.origin)
     }
 
     /// A setting that could not be read from the tree `root`.
-    pub fn of_settings(error: &SettingsError, root: &Settings) -> Self {
+    pub(crate) fn of_settings(error: &SettingsError, root: &Settings) -> Self {
         let section = section(&error.path);
         match &error.fault {
             SettingsErrorKind::UnknownKey { key, expected } => {
@@ -113,7 +113,7 @@ impl Diagnostic {
 
     /// A complaint about the whole, at the value that its path names in `root`, or at the nearest
     /// table around it.
-    pub fn of_config_error(error: &ConfigError, root: &Settings) -> Self {
+    pub(crate) fn of_config_error(error: &ConfigError, root: &Settings) -> Self {
         let code = if error.runnable { "E0210" } else { "E0201" };
         let origin = nearest_origin(root, &error.path);
         let told = Self::new(code, clean(&error.reason), origin);
@@ -172,7 +172,7 @@ impl Diagnostic {
 }
 
 /// Draws all of them, each once, in the order of the text, and counts them.
-pub fn draw(mut diagnostics: Vec<Diagnostic>, sources: &Sources, coloured: bool) -> String {
+pub(crate) fn draw(mut diagnostics: Vec<Diagnostic>, sources: &Sources, coloured: bool) -> String {
     // Later layers know less about places; the stable sort leaves them behind what has one.
     diagnostics.sort_by_key(|error| {
         let place = sources.find(error.origin);
@@ -188,7 +188,7 @@ pub fn draw(mut diagnostics: Vec<Diagnostic>, sources: &Sources, coloured: bool)
 }
 
 /// The known name most like `name`, if any is like it at all.
-pub fn nearest<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
+pub(crate) fn nearest<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
     let name: String = name.chars().take(64).collect();
     let distance = |other: &str| strsim::osa_distance(&name, other);
     let (best, best_distance) = known
@@ -199,12 +199,12 @@ pub fn nearest<'a>(name: &str, known: &[&'a str]) -> Option<&'a str> {
 }
 
 /// The end of a sentence about a name that is unknown: which of those known it may have been.
-pub fn did_you_mean(name: &str, known: &[&str]) -> String {
+pub(crate) fn did_you_mean(name: &str, known: &[&str]) -> String {
     nearest(name, known).map_or_else(String::new, |near| format!("; did you mean `{near}`?"))
 }
 
 /// A text of at most so many characters.
-pub fn clipped(text: &str, most: usize) -> String {
+pub(crate) fn clipped(text: &str, most: usize) -> String {
     if text.chars().count() <= most {
         return text.to_owned();
     }
@@ -212,7 +212,7 @@ pub fn clipped(text: &str, most: usize) -> String {
 }
 
 /// Text from files and arguments as it may be shown: without what a terminal would obey.
-pub fn clean(text: &str) -> String {
+pub(crate) fn clean(text: &str) -> String {
     let shown = |c: char| {
         !c.is_control()
             && !matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}')

@@ -57,7 +57,7 @@ impl Sources {
     ///
     /// # Errors
     /// That it holds what no setting takes, such as a date.
-    pub fn parse_value(
+    pub(crate) fn parse_value(
         &mut self,
         source: usize,
         span: Range<usize>,
@@ -124,7 +124,7 @@ impl Sources {
 const MISTAKES_SHOWN: usize = 5;
 
 /// Lays `over` on `base`: tables are merged, anything else is replaced, lists too.
-pub fn merge(base: Settings, over: Settings) -> Settings {
+pub(crate) fn merge(base: Settings, over: Settings) -> Settings {
     let origin = over.origin;
     let (Value::Table(mut fields), Value::Table(news)) = (base.value, over.value.clone()) else {
         return over;
@@ -147,7 +147,7 @@ const MOST_STEPS: usize = 64;
 ///
 /// # Errors
 /// Says which step of the path leads nowhere.
-pub fn splice(
+pub(crate) fn splice(
     root: &mut Settings,
     path: &str,
     place: Origin,

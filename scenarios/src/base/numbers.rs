@@ -1,6 +1,6 @@
 //! Numbers and words as people read them. The formats that the page shares are in `records::numbers`.
 
-pub use records::numbers::*;
+pub(crate) use records::numbers::*;
 use sim_core::time::{Duration, DurationRange};
 
 /// A range of times for people: `150–300 ms`.
@@ -14,7 +14,7 @@ pub(crate) fn spoken_range(range: DurationRange) -> String {
 }
 
 /// A number for people: three digits after the point at most.
-pub fn number(value: Option<f64>) -> String {
+pub(crate) fn number(value: Option<f64>) -> String {
     value.map_or_else(
         || "beyond the observed time".to_owned(),
         |value| {
@@ -26,7 +26,7 @@ pub fn number(value: Option<f64>) -> String {
 
 /// A text as a sentence begins; the name of a column stays as it is.
 #[cfg(feature = "command-line")]
-pub fn capitalised(text: &str) -> String {
+pub(crate) fn capitalised(text: &str) -> String {
     if text.split_whitespace().next().is_some_and(|word| word.contains('_')) {
         return text.to_owned();
     }

@@ -42,12 +42,12 @@ pub(crate) fn confine(entry: &'static Entry) {
 }
 
 /// What people type to start this program; commands to type next begin with it.
-pub fn program() -> &'static str {
+pub(crate) fn program() -> &'static str {
     &installed().program
 }
 
 /// Text with commands of `synod` in it, each with the name of this program instead.
-pub fn typed(text: &str) -> String {
+pub(crate) fn typed(text: &str) -> String {
     renamed(text, program())
 }
 
@@ -104,7 +104,7 @@ fn twice(entries: &[Entry]) -> Option<&'static str> {
 
 /// Every measurement, each once: those of every run, then those of the problems, with the name of
 /// the problem.
-pub fn metrics() -> Vec<(&'static Metric, &'static str)> {
+pub(crate) fn metrics() -> Vec<(&'static Metric, &'static str)> {
     let mut all: Vec<_> = Metrics::COLUMNS.iter().map(|metric| (metric, "any")).collect();
     for entry in entries() {
         for metric in entry.metrics {
@@ -117,7 +117,7 @@ pub fn metrics() -> Vec<(&'static Metric, &'static str)> {
 }
 
 /// What a metric means. One of which nobody says anything goes by its name, and neither way is better.
-pub fn meaning(metric: &str) -> Meaning {
+pub(crate) fn meaning(metric: &str) -> Meaning {
     if metric == OUTAGE {
         let words = "longest outage";
         return Meaning { metric: OUTAGE, words, better: Better::Less, over: Over::Requests };
@@ -130,13 +130,13 @@ pub fn meaning(metric: &str) -> Meaning {
 
 /// What it means that an operation of a problem is answered. Latencies are compared only where it is the
 /// same.
-pub fn kind_of_answer(problem: &str) -> &str {
+pub(crate) fn kind_of_answer(problem: &str) -> &str {
     let entry = entries().iter().find(|entry| entry.problem == problem);
     entry.map(|entry| entry.about.answers).filter(|kind| !kind.is_empty()).unwrap_or(problem)
 }
 
 /// In what a metric, the column of a table, is counted; its name ends in that.
-pub fn unit(name: &str) -> Option<&'static str> {
+pub(crate) fn unit(name: &str) -> Option<&'static str> {
     const UNITS: [(&str, &str); 12] = [
         ("_ms", "ms"),
         ("_ratio", "ratio"),

@@ -20,7 +20,7 @@ pub enum Seeds {
 }
 
 /// The most runs of a sweep.
-pub const MOST_RUNS: u64 = 1_000_000_000;
+pub(crate) const MOST_RUNS: u64 = 1_000_000_000;
 
 /// The most seeds of a file, with those in its ranges.
 const LONGEST_LIST: u64 = 10_000_000;

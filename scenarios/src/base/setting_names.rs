@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use sim_core::settings::{Field, Origin, Settings, Value};
 
 /// The current path of each of these settings, and its stored path.
-pub const NAMES: [(&str, &str); 2] =
+pub(crate) const NAMES: [(&str, &str); 2] =
     [("liveness_timeout", "patience"), ("limits.fault_events", "limits.strikes")];
 
 /// Settings with a short name, at the top of a file, in its matrix and on the command line.
@@ -68,7 +68,7 @@ pub(crate) fn short_setting(path: &str) -> &str {
 
 /// One setting that was written under both of its names in one table.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct WrittenTwice {
+pub(crate) struct WrittenTwice {
     /// The current name and the stored one.
     pub names: (&'static str, &'static str),
     /// Where each of them was written.
@@ -76,7 +76,7 @@ pub struct WrittenTwice {
 }
 
 /// The stored path of a setting.
-pub fn stored(path: &str) -> &str {
+pub(crate) fn stored(path: &str) -> &str {
     NAMES
         .iter()
         .chain(&SHORT)
@@ -85,7 +85,7 @@ pub fn stored(path: &str) -> &str {
 }
 
 /// A message in the names that were used in the line of text that it is about.
-pub fn as_written(message: &str, line: &str) -> String {
+pub(crate) fn as_written(message: &str, line: &str) -> String {
     let used = NAMES.iter().filter(|(current, _)| line.contains(last_step(current)));
     used.fold(message.to_owned(), |message, (current, stored)| {
         message.replace(&format!("`{stored}`"), &format!("`{current}`"))
@@ -98,7 +98,7 @@ fn last_step(path: &str) -> &str {
 
 /// Gives every setting of a document its stored name: in its profiles and in the tables whose keys
 /// are paths, too. Returns those that were written under both names.
-pub fn unify(document: &mut Settings) -> Vec<WrittenTwice> {
+pub(crate) fn unify(document: &mut Settings) -> Vec<WrittenTwice> {
     let mut twice = Vec::new();
     unify_document(document, &mut twice);
     twice

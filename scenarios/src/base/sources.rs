@@ -21,7 +21,7 @@ pub struct Source {
 
 /// Where something was written.
 #[derive(Clone, Debug)]
-pub struct Place {
+pub(crate) struct Place {
     source: usize,
     span: Range<usize>,
     profile: Option<String>,

@@ -11,7 +11,7 @@ use crate::base::error::Error;
 use crate::base::registry;
 use crate::base::values::pretty;
 pub(crate) use crate::base::wrapping::columns;
-pub use crate::base::wrapping::wrapped;
+pub(crate) use crate::base::wrapping::wrapped;
 
 /// The columns of what is no terminal, such as a file.
 const PAGE: usize = 100;
@@ -21,7 +21,7 @@ const NARROWEST: usize = 60;
 
 /// How to talk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Volume {
+pub(crate) enum Volume {
     /// Results only.
     Quiet,
     /// What most people want to know.
@@ -32,7 +32,7 @@ pub enum Volume {
 
 /// The terminal, or what stands in its place.
 #[derive(Debug)]
-pub struct Terminal {
+pub(crate) struct Terminal {
     volume: Volume,
     plain: bool,
     closed: bool,
@@ -63,7 +63,7 @@ pub(crate) enum Stdout {
 
 impl Terminal {
     /// The terminal of this process.
-    pub fn new(volume: Volume) -> Self {
+    pub(crate) fn new(volume: Volume) -> Self {
         Self {
             volume,
             plain: is_plain(|key| std::env::var(key).ok()),
@@ -131,12 +131,12 @@ impl Terminal {
     }
 
     /// How many columns results may take: those of the terminal, or 100 where it is none.
-    pub fn width(&self) -> usize {
+    pub(crate) fn width(&self) -> usize {
         terminal_columns().unwrap_or(PAGE)
     }
 
     /// Whether nobody reads the results any more.
-    pub const fn is_closed(&self) -> bool {
+    pub(crate) const fn is_closed(&self) -> bool {
         self.closed
     }
 
@@ -146,22 +146,22 @@ impl Terminal {
     }
 
     /// Whether progress and notes are wanted.
-    pub fn is_quiet(&self) -> bool {
+    pub(crate) fn is_quiet(&self) -> bool {
         self.volume == Volume::Quiet
     }
 
     /// Whether it shows marks in ASCII only.
-    pub const fn is_plain(&self) -> bool {
+    pub(crate) const fn is_plain(&self) -> bool {
         self.plain
     }
 
     /// Whether more than usual is wanted.
-    pub fn is_verbose(&self) -> bool {
+    pub(crate) fn is_verbose(&self) -> bool {
         self.volume == Volume::Verbose
     }
 
     /// Whether errors may be coloured.
-    pub fn colours_errors() -> bool {
+    pub(crate) fn colours_errors() -> bool {
         anstream::AutoStream::choice(&io::stderr()) != anstream::ColorChoice::Never
     }
 
@@ -169,7 +169,7 @@ impl Terminal {
     ///
     /// # Errors
     /// When stdout cannot take it, unless that is because nobody reads it any more.
-    pub fn line(&mut self, text: &str) -> Result<(), Error> {
+    pub(crate) fn line(&mut self, text: &str) -> Result<(), Error> {
         let text = self.fit(text);
         self.exact(&text)
     }
@@ -178,7 +178,7 @@ impl Terminal {
     ///
     /// # Errors
     /// As [`Terminal::line`].
-    pub fn exact(&mut self, text: &str) -> Result<(), Error> {
+    pub(crate) fn exact(&mut self, text: &str) -> Result<(), Error> {
         if !self.wants_markdown() {
             return self.out(text);
         }
@@ -216,37 +216,37 @@ impl Terminal {
     ///
     /// # Errors
     /// As [`Terminal::line`].
-    pub fn document(&mut self, document: &Json) -> Result<(), Error> {
+    pub(crate) fn document(&mut self, document: &Json) -> Result<(), Error> {
         self.exact(&pretty(document))
     }
 
     /// Says something beside the results.
-    pub fn note(&self, text: &str) {
+    pub(crate) fn note(&self, text: &str) {
         if self.volume != Volume::Quiet {
             self.warn(text);
         }
     }
 
     /// Says something that only some want to know.
-    pub fn detail(&self, text: &str) {
+    pub(crate) fn detail(&self, text: &str) {
         if self.volume == Volume::Verbose {
             self.warn(text);
         }
     }
 
     /// Says something that nobody may miss.
-    pub fn warn(&self, text: &str) {
+    pub(crate) fn warn(&self, text: &str) {
         // Where stderr is gone there is nobody left to tell.
         let _ = writeln!(anstream::stderr().lock(), "{}", self.fit(text));
     }
 
     /// Says what to type after what was just said; `command` may begin with `synod`.
-    pub fn next(&self, command: &str) {
+    pub(crate) fn next(&self, command: &str) {
         let _ = writeln!(anstream::stderr().lock(), "  next: {}", registry::typed(command));
     }
 
     /// Says what one may type next, to those who want to know.
-    pub fn hint(&self, command: &str) {
+    pub(crate) fn hint(&self, command: &str) {
         if self.volume != Volume::Quiet {
             self.next(command);
         }
@@ -254,7 +254,7 @@ impl Terminal {
 
     /// The text with marks that the terminal has. Letters stay, and so does what is quoted for a shell: both
     /// come from users.
-    pub fn fit(&self, text: &str) -> String {
+    pub(crate) fn fit(&self, text: &str) -> String {
         if !self.plain {
             return text.to_owned();
         }
@@ -299,7 +299,7 @@ fn is_plain(variable: impl Fn(&str) -> Option<String>) -> bool {
 }
 
 /// A mark in its colour, where there are colours.
-pub fn painted(mark: &str) -> String {
+pub(crate) fn painted(mark: &str) -> String {
     let code = match mark {
         "✓" => "32",
         "✗" => "31",
@@ -310,12 +310,12 @@ pub fn painted(mark: &str) -> String {
 }
 
 /// The ending of a word for so many.
-pub const fn plural(count: u64) -> &'static str {
+pub(crate) const fn plural(count: u64) -> &'static str {
     if count == 1 { "" } else { "s" }
 }
 
 /// Lines of cells with the columns aligned; the last column is not padded.
-pub fn aligned(rows: &[Vec<String>]) -> Vec<String> {
+pub(crate) fn aligned(rows: &[Vec<String>]) -> Vec<String> {
     let widths = widths(rows);
     let lines = rows.iter().map(|row| {
         let cells = row.iter().zip(&widths).map(|(cell, width)| {
@@ -342,7 +342,11 @@ fn widths(rows: &[Vec<String>]) -> Vec<usize> {
 
 /// A table that fits into `width` columns: of those after the first `kept`, each that still has
 /// room, in order. Returns its lines and the headings of the columns that are left out.
-pub fn fitted(rows: &[Vec<String>], kept: usize, width: usize) -> (Vec<String>, Vec<String>) {
+pub(crate) fn fitted(
+    rows: &[Vec<String>],
+    kept: usize,
+    width: usize,
+) -> (Vec<String>, Vec<String>) {
     let widths = widths(rows);
     let mut used: usize = widths.iter().take(kept).map(|width| width + 2).sum();
     let is_shown: Vec<bool> = widths

@@ -10,7 +10,7 @@ use crate::base::error::Error;
 use crate::base::overwrite::{self, Output};
 
 /// The largest file that is read, in bytes.
-pub const LARGEST: u64 = 256 << 20;
+pub(crate) const LARGEST: u64 = 256 << 20;
 
 /// The format of the scenarios, cases, traces and manifests that this release writes.
 pub(crate) const FORMAT: u32 = 10;
@@ -19,7 +19,7 @@ pub(crate) const FORMAT: u32 = 10;
 ///
 /// # Errors
 /// When it cannot be read, is in another encoding, or is larger than [`LARGEST`].
-pub fn read(path: &Path) -> Result<String, Error> {
+pub(crate) fn read(path: &Path) -> Result<String, Error> {
     let mut bytes = Vec::new();
     let file = File::open(path).map_err(Error::io("read", path))?;
     let is_larger = file.metadata().is_ok_and(|it| it.len() > LARGEST);

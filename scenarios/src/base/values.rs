@@ -40,7 +40,7 @@ pub fn settings(value: &Json) -> Settings {
 }
 
 /// A value as people write it: text without quotes, anything else as TOML on one line.
-pub fn text(value: &Json) -> String {
+pub(crate) fn text(value: &Json) -> String {
     match value {
         Json::String(text) => crate::base::diagnostic::clean(text),
         value => inline(value),
@@ -53,7 +53,7 @@ pub fn inline(value: &Json) -> String {
 }
 
 /// A value as it can stand after `--set key=`: quoted only where it would be read as another.
-pub fn argument(value: &Json) -> String {
+pub(crate) fn argument(value: &Json) -> String {
     match value {
         Json::String(text) if toml::de::DeValue::parse(text).is_err() => text.clone(),
         value => inline(value),
@@ -84,13 +84,13 @@ pub(crate) fn settings_at(value: &Json, origin: Origin) -> Settings {
 }
 
 /// JSON for people and programs.
-pub fn pretty(document: &Json) -> String {
+pub(crate) fn pretty(document: &Json) -> String {
     // A tree that was just built has nothing in it that could fail.
     serde_json::to_string_pretty(document).unwrap_or_default()
 }
 
 /// Reads a value, or notes why it cannot be read.
-pub fn read<T: DeserializeOwned>(
+pub(crate) fn read<T: DeserializeOwned>(
     settings: &Settings,
     path: &str,
     root: &Settings,

@@ -11,7 +11,7 @@ pub(crate) fn columns(text: &str) -> usize {
 /// A text in lines of at most `width` columns, broken between words; all lines but the first begin
 /// with `indent`. A word that is longer has a line of its own.
 #[cfg_attr(not(feature = "command-line"), allow(unreachable_pub, reason = "`terminal` exports it"))]
-pub fn wrapped(text: &str, indent: &str, width: usize) -> Vec<String> {
+pub(crate) fn wrapped(text: &str, indent: &str, width: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     let margin = text.len() - text.trim_start().len();
     let mut line = text[..margin].to_owned();

@@ -5,6 +5,7 @@ use sim_core::settings::{Settings, Value};
 
 use crate::arguments::{EndingArgs, Format};
 use crate::base::error::Error;
+use crate::base::numbers::short;
 use crate::base::pool::pool;
 use crate::base::terminal::{ExtraRuns, Terminal, plural, wrapped};
 use crate::findings::budget::Budget;
@@ -15,7 +16,6 @@ use crate::findings::sensitivity::Sensitivity;
 use crate::findings::sweep::Findings;
 use crate::findings::{caveat, ignored, recorded};
 use crate::load::grid::{Axis, PROTOCOL_AXES, TOLERATES};
-use crate::load::question::short;
 use crate::load::scenario::Overrides;
 use crate::output::answer::Summary;
 use crate::output::extra_runs::Checked;
@@ -32,7 +32,7 @@ use super::summary;
 use crate::runs::precision::{Adaptive, Found};
 
 /// A sweep whose runs were gathered.
-pub struct Finished<'a> {
+pub(crate) struct Finished<'a> {
     /// The plan of the runs that were to be made.
     pub plan: &'a Plan,
     /// What it was made from.
@@ -46,7 +46,7 @@ pub struct Finished<'a> {
 }
 
 /// A sweep that was judged, and is still to be drawn.
-pub struct Judged {
+pub(crate) struct Judged {
     code: u8,
     /// What is printed for programs once it is drawn.
     document: Option<Json>,
@@ -362,7 +362,7 @@ fn adapted(plan: &Plan, adaptive: &Adaptive) -> Vec<String> {
 }
 
 /// One line on what is run.
-pub fn title(plan: &Plan) -> String {
+pub(crate) fn title(plan: &Plan) -> String {
     let names: Vec<_> = plan
         .scenarios
         .iter()
@@ -379,7 +379,7 @@ pub fn title(plan: &Plan) -> String {
 }
 
 /// Says what the parts had to say of themselves.
-pub fn tell_kept(result: &SweepResult, folder: &Folder, terminal: &Terminal) {
+pub(crate) fn tell_kept(result: &SweepResult, folder: &Folder, terminal: &Terminal) {
     let (kept, dir) = (result.kept, folder.dir().display());
     if kept > 0 {
         terminal.note(&format!("  {kept} of {} runs were already stored", result.made));

@@ -23,7 +23,7 @@ use crate::runs::plan_file::PlanFile;
 use crate::runs::results::{ENGINE, Folder};
 use crate::runs::run_file::{one_point, text_of};
 
-pub use super::failure::Failure;
+pub(crate) use super::failure::Failure;
 use super::outcome::with_options;
 use super::quoted;
 use super::shown::Shown;
@@ -36,7 +36,7 @@ const MOST_EVENTS: u64 = 1_000_000;
 
 /// The failures of a sweep: the first run of each sort, and how many there are in all.
 #[derive(Default)]
-pub struct Failures {
+pub(crate) struct Failures {
     pub(super) first: Vec<Failure>,
     count: u64,
     /// The events of all runs, failed or not.
@@ -45,7 +45,7 @@ pub struct Failures {
 
 /// How far failures are shrunk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Shrinks {
+pub(crate) enum Shrinks {
     /// Not at all.
     Never,
     /// As far as it takes no more events than the sweep itself or `FEW_EVENTS`: a bound in events and
@@ -60,7 +60,7 @@ const FEW_EVENTS: u64 = 15_000_000;
 
 impl Failures {
     /// Takes in a failure. They come in the order of their runs.
-    pub fn add(&mut self, failure: Failure) {
+    pub(crate) fn add(&mut self, failure: Failure) {
         self.count += 1;
         if self.first.len() < KEPT && !self.first.iter().any(|known| known.is_like(&failure)) {
             self.first.push(failure);
@@ -69,7 +69,7 @@ impl Failures {
 
     /// Keeps them in the folder of their sweep, in place of those that an earlier sweep kept there.
     /// What cannot be kept is said, and is no reason to lose anything else.
-    pub fn keep<'a>(
+    pub(crate) fn keep<'a>(
         &'a self,
         store: &FailureStore<'a>,
         terminal: &Terminal,
@@ -99,7 +99,7 @@ impl Failures {
     }
 
     /// The events of all runs, shared out among the failures that are kept.
-    pub fn events_each(&self) -> u64 {
+    pub(crate) fn events_each(&self) -> u64 {
         self.events / self.first.len().max(1) as u64
     }
 
@@ -110,7 +110,7 @@ impl Failures {
 }
 
 /// What keeps failures.
-pub struct FailureStore<'a> {
+pub(crate) struct FailureStore<'a> {
     /// The plan of the sweep.
     pub plan: &'a Plan,
     /// Where it lies.
@@ -124,7 +124,7 @@ pub struct FailureStore<'a> {
 }
 
 /// A failure, and what was kept of it.
-pub struct FailureReport<'a> {
+pub(crate) struct FailureReport<'a> {
     failure: &'a Failure,
     kept: Option<Kept>,
 }
@@ -346,7 +346,7 @@ pub(super) fn smallest<'a>(told: &'a [FailureReport<'_>]) -> Option<&'a Path> {
 }
 
 /// The same for programs.
-pub fn json(told: &[FailureReport<'_>]) -> Json {
+pub(crate) fn json(told: &[FailureReport<'_>]) -> Json {
     let one = |FailureReport { failure, kept }: &FailureReport<'_>| {
         let smaller = kept.as_ref().and_then(|kept| kept.smaller.as_ref());
         json!({

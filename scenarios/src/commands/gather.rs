@@ -19,7 +19,7 @@ use crate::output::progress::Progress;
 use crate::runs::capacity;
 use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
-pub use crate::runs::precision::Adaptive;
+pub(crate) use crate::runs::precision::Adaptive;
 use crate::runs::precision::Precision;
 use crate::runs::results::Folder;
 use crate::runs::run_log::{Appender, Kept, Series, compact};
@@ -34,7 +34,7 @@ use super::manifest::{Ending, Manifest};
 use super::tables::{Rows, Tables};
 
 /// What is to be gathered, and where.
-pub struct SweepJob<'a> {
+pub(crate) struct SweepJob<'a> {
     /// The plan.
     pub plan: &'a Plan,
     /// What it was made from.
@@ -75,7 +75,7 @@ impl SweepJob<'_> {
     ///
     /// # Errors
     /// That this build makes other runs, with the first that differs; when parts cannot be read.
-    pub fn check(&self, stopped: &AtomicBool, terminal: &Terminal) -> Result<(), Error> {
+    pub(crate) fn check(&self, stopped: &AtomicBool, terminal: &Terminal) -> Result<(), Error> {
         let sample = Sample::of_parts(self.plan, self.kept()?)?;
         note_identical(sample.check(&self.recipe.engines, self.jobs, stopped)?, terminal);
         Ok(())
@@ -102,7 +102,7 @@ fn note_identical(runs: usize, terminal: &Terminal) {
 }
 
 /// What was gathered.
-pub struct SweepResult {
+pub(crate) struct SweepResult {
     /// The seeds of the runs: fewer than planned if the sweep stopped by itself.
     pub seeds: Seeds,
     /// How many runs are there.
@@ -130,7 +130,7 @@ const NAMED: usize = 8;
 ///
 /// # Errors
 /// When files cannot be read or written, or parts contradict each other.
-pub fn gather(
+pub(crate) fn gather(
     job: &SweepJob<'_>,
     stopped: &AtomicBool,
     terminal: &Terminal,

@@ -192,7 +192,7 @@ pub(super) fn write(
 }
 
 /// What was drawn and what was skipped, in one line.
-pub fn drawn(rendered: &reports::Rendered, dir: &Path) -> String {
+pub(crate) fn drawn(rendered: &reports::Rendered, dir: &Path) -> String {
     let figures = rendered.figures.len();
     format!(
         "  charts   {figures} drawn, {} without data: {} report {}",

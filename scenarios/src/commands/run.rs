@@ -29,7 +29,6 @@ use crate::runs::table::{assumptions, class_word};
 use crate::study::open_cases;
 use sim_core::edition::Edition;
 
-pub use super::outcome::verdict_mark;
 use super::outcome::{broken, concluded};
 use super::screen;
 

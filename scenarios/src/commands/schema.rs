@@ -9,7 +9,7 @@ use crate::load::schema;
 ///
 /// # Errors
 /// When it cannot be written.
-pub fn schema(terminal: &mut Terminal) -> Result<u8, Error> {
+pub(crate) fn schema(terminal: &mut Terminal) -> Result<u8, Error> {
     terminal.document(&schema::of_scenarios(
         &[
             registry::entries(),

@@ -23,7 +23,6 @@ use super::conclude::{Finished, conclude, tell_kept, title};
 use super::gather::{SweepJob, SweepResult, gather};
 use super::manifest::{Ending, manifest};
 use super::opening::{Opening, continued};
-pub use super::threads::hold;
 use super::threads::{interruption, jobs};
 use super::{curve, honoured};
 

@@ -72,7 +72,7 @@ pub(crate) fn end_as_interrupted() {
 ///
 /// # Errors
 /// When the folder does not take it, or the wait was stopped.
-pub fn hold(
+pub(crate) fn hold(
     folder: &Folder,
     lock: &Lock,
     stopped: &AtomicBool,

@@ -12,7 +12,7 @@ use sim_core::simulation::Simulation;
 
 /// What is searched.
 #[derive(Clone, Copy, Debug)]
-pub struct Task {
+pub(crate) struct Task {
     /// The seed of the run: it decides what a handler draws.
     pub seed: u64,
     /// The largest bounds.
@@ -23,7 +23,7 @@ pub struct Task {
 
 /// A failing order.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Failure {
+pub(crate) struct Failure {
     /// The events, as the `order` of a scenario has them.
     pub order: Vec<String>,
     /// The violated property; empty if the protocol panicked.
@@ -34,7 +34,7 @@ pub struct Failure {
 
 /// What a search found.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Found {
+pub(crate) struct Found {
     /// The largest bounds within which every order was tried.
     pub complete: Option<Bounds>,
     /// The bounds of the last step.
@@ -64,7 +64,11 @@ fn steps(most: Bounds) -> impl Iterator<Item = Bounds> {
 }
 
 /// Searches within bounds that grow. `told` hears of each step that ended.
-pub fn search(simulation: &dyn Simulation, task: &Task, told: &dyn Fn(&Found)) -> Option<Found> {
+pub(crate) fn search(
+    simulation: &dyn Simulation,
+    task: &Task,
+    told: &dyn Fn(&Found),
+) -> Option<Found> {
     let mut complete = None;
     let mut found = None;
     for bounds in steps(task.bounds) {

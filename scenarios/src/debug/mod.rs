@@ -2,7 +2,7 @@
 
 pub(crate) mod policy;
 pub mod shrink;
-pub mod explore;
+pub(crate) mod explore;
 pub(crate) mod event;
 pub mod export;
 #[cfg(feature = "command-line")]

@@ -25,7 +25,7 @@ use crate::runs::plan::Plan;
 
 /// One side of a comparison.
 #[derive(Debug)]
-pub struct Side {
+pub(crate) struct Side {
     /// What people call it.
     pub label: String,
     /// The names of the metrics.
@@ -38,7 +38,7 @@ pub struct Side {
 
 /// What has to be alike for a fair comparison, or to be told.
 #[derive(Clone, Debug)]
-pub struct About {
+pub(crate) struct About {
     /// The problem that the protocol solves.
     pub problem: &'static str,
     /// Whether its clients reach it over the network; otherwise each sits at a node.
@@ -51,12 +51,12 @@ pub struct About {
 
 impl About {
     /// What a plan of one protocol says; nothing if it has several.
-    pub fn of(plan: &Plan) -> Option<Self> {
+    pub(crate) fn of(plan: &Plan) -> Option<Self> {
         Self::of_points(plan.points.iter())
     }
 
     /// The same of some points.
-    pub fn of_points<'a>(points: impl Iterator<Item = &'a Point> + Clone) -> Option<Self> {
+    pub(crate) fn of_points<'a>(points: impl Iterator<Item = &'a Point> + Clone) -> Option<Self> {
         let first = points.clone().next()?;
         if points.clone().any(|point| point.entry.name != first.entry.name) {
             return None;
@@ -77,7 +77,7 @@ impl About {
 
 /// Whether a metric means the same for two sides: the latency of a one-time decision is not that of a
 /// replicated log. What nothing is known of is taken as it is.
-pub fn is_comparable(metric: &str, base: &Side, other: &Side) -> bool {
+pub(crate) fn is_comparable(metric: &str, base: &Side, other: &Side) -> bool {
     let kind =
         |side: &Side| side.about.as_ref().map(|about| kind_of_answer(about.problem).to_owned());
     match (kind(base), kind(other)) {
@@ -88,7 +88,7 @@ pub fn is_comparable(metric: &str, base: &Side, other: &Side) -> bool {
 
 /// A statistic to compare.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Wanted {
+pub(crate) struct Wanted {
     /// The metric.
     pub metric: String,
     /// Its statistic.
@@ -100,11 +100,11 @@ pub struct Wanted {
 }
 
 /// The runs of one point, by seed.
-pub type Runs = BTreeMap<u64, Run>;
+pub(crate) type Runs = BTreeMap<u64, Run>;
 
 /// What one run showed.
 #[derive(Clone, Debug)]
-pub struct Run {
+pub(crate) struct Run {
     /// The word for its verdict.
     pub verdict: &'static str,
     /// The metrics, in the order of the side's; `None` where there was nothing to measure.
@@ -113,7 +113,7 @@ pub struct Run {
 
 /// The pairs of one metric.
 #[derive(Clone, Debug, Default)]
-pub struct Pairs {
+pub(crate) struct Pairs {
     /// Both sides, where both ended.
     pub values: Vec<(f64, f64)>,
     /// Seeds that only the first side watched in vain.
@@ -126,7 +126,7 @@ pub struct Pairs {
 
 impl Pairs {
     /// The pairs of a metric over all seeds that both sides ran.
-    pub fn of(base: (&Side, &Runs), other: (&Side, &Runs), metric: &str) -> Self {
+    pub(crate) fn of(base: (&Side, &Runs), other: (&Side, &Runs), metric: &str) -> Self {
         let column = |side: &Side| side.metrics.iter().position(|name| name == metric);
         let (first, second) = (column(base.0), column(other.0));
         let mut pairs = Self::default();
@@ -147,14 +147,14 @@ impl Pairs {
     }
 
     /// How many pairs are left out because a side did not end.
-    pub const fn censored(&self) -> u64 {
+    pub(crate) const fn censored(&self) -> u64 {
         self.censored_base + self.censored_other + self.censored_both
     }
 }
 
 /// What a difference means.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Meaning {
+pub(crate) enum Meaning {
     /// The second side is better.
     Better,
     /// The second side is worse.
@@ -171,7 +171,7 @@ pub enum Meaning {
 
 impl Meaning {
     /// The mark that tables use.
-    pub const fn mark(self) -> &'static str {
+    pub(crate) const fn mark(self) -> &'static str {
         match self {
             Self::Better => "✓",
             Self::Worse => "✗",
@@ -182,7 +182,7 @@ impl Meaning {
     }
 
     /// The word that machines read.
-    pub const fn word(self) -> &'static str {
+    pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Better => "better",
             Self::Worse => "worse",
@@ -196,7 +196,7 @@ impl Meaning {
 
 /// One metric of one side against the first side, at one point.
 #[derive(Debug)]
-pub struct Row {
+pub(crate) struct Row {
     /// What was swept there; empty without a sweep.
     pub point: String,
     /// The first side.
@@ -224,7 +224,7 @@ pub struct Row {
 }
 
 /// Compares every other side with the first, at each point, in each metric.
-pub fn rows(sides: &[Side], metrics: &[Wanted]) -> Vec<Row> {
+pub(crate) fn rows(sides: &[Side], metrics: &[Wanted]) -> Vec<Row> {
     let Some((base, others)) = sides.split_first() else { return Vec::new() };
     let mut rows = Vec::new();
     for (at, (point, runs)) in base.points.iter().enumerate() {
@@ -261,7 +261,7 @@ pub fn rows(sides: &[Side], metrics: &[Wanted]) -> Vec<Row> {
 }
 
 /// The statistic as it is compared; the extremes of a sample cannot be resampled.
-pub const fn compared(stat: Stat) -> Option<Compared> {
+pub(crate) const fn compared(stat: Stat) -> Option<Compared> {
     match stat {
         Stat::Mean => Some(Compared::Mean),
         Stat::P50 => Some(Compared::Quantile(0.5)),
@@ -344,7 +344,7 @@ fn meaning(row: &Row, found: &Difference) -> Meaning {
 
 /// A limit on how much worse a metric may get: `metric:stat:limit`.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Threshold {
+pub(crate) struct Threshold {
     /// The metric.
     pub metric: String,
     /// The statistic.
@@ -361,7 +361,7 @@ impl Threshold {
     ///
     /// # Errors
     /// What is wrong with it.
-    pub fn read(text: &str) -> Result<Self, String> {
+    pub(crate) fn read(text: &str) -> Result<Self, String> {
         let shape = "write a metric, a statistic and a limit, as in 'outage=p99 +5%'";
         let long = crate::load::phrase::with_colons(text);
         let mut parts = long.splitn(3, ':');
@@ -386,7 +386,8 @@ impl Threshold {
 
     /// What a comparison says of it: 12 if the whole interval lies beyond the limit, 0 if all of it lies within, and
     /// else 20.
-    pub fn code(&self, row: &Row) -> u8 {
+    #[cfg(test)]
+    pub(crate) fn code(&self, row: &Row) -> u8 {
         self.status(row).code()
     }
 
@@ -433,7 +434,7 @@ impl Threshold {
 ///
 /// # Errors
 /// That it is none.
-pub fn stat_of(word: &str) -> Result<Stat, String> {
+pub(crate) fn stat_of(word: &str) -> Result<Stat, String> {
     let all = [Stat::Mean, Stat::P50, Stat::P90, Stat::P99];
     all.into_iter().find(|stat| stat.word() == word).ok_or_else(|| {
         let shown = crate::base::diagnostic::clean(word);

@@ -24,10 +24,10 @@ use sim_core::fault::FaultKind;
 use sim_core::outcome::Verdict;
 use sim_core::time::Duration;
 
-pub use self::enough::undecidable;
+pub(crate) use self::enough::undecidable;
 use self::limits::{metric, rate_would_tell, within, without_recovery};
 use self::unjudged::{judged, longer_horizon, property_text, rate_text};
-pub use crate::base::numbers::number;
+pub(crate) use crate::base::numbers::number;
 use crate::base::status::Status;
 use crate::load::expect::{Claim, Expectation, Share, Stat};
 use crate::load::point::Point;
@@ -37,7 +37,7 @@ pub(crate) const NEVER: &str = "the service never recovers";
 
 /// The answer for one expectation.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Answer {
+pub(crate) enum Answer {
     /// It came true.
     Holds,
     /// It did not; the exit code says of what sort it was.
@@ -48,7 +48,7 @@ pub enum Answer {
 
 impl Answer {
     /// The mark that tables use.
-    pub const fn mark(self) -> &'static str {
+    pub(crate) const fn mark(self) -> &'static str {
         match self {
             Self::Holds => "✓",
             Self::Broken(_) => "✗",
@@ -57,7 +57,7 @@ impl Answer {
     }
 
     /// The word that machines read.
-    pub const fn word(self) -> &'static str {
+    pub(crate) const fn word(self) -> &'static str {
         match self {
             Self::Holds => "holds",
             Self::Broken(_) => "broken",
@@ -80,7 +80,7 @@ impl Answer {
 
 /// One expectation, judged.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Evaluation {
+pub(crate) struct Evaluation {
     /// What was expected.
     pub expectation: Expectation,
     /// The answer at each point of the scenario that it speaks of.
@@ -91,7 +91,7 @@ pub struct Evaluation {
 
 /// The answer at one point.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Cell {
+pub(crate) struct Cell {
     /// The point, by its place in the scenario.
     pub point: usize,
     /// The answer.
@@ -177,14 +177,14 @@ impl Found {
 }
 
 /// The worst of some exit codes.
-pub fn worst(codes: impl IntoIterator<Item = u8>) -> u8 {
+pub(crate) fn worst(codes: impl IntoIterator<Item = u8>) -> u8 {
     let status = |code: &u8| Status::of_code(*code).unwrap_or(Status::Nondeterministic);
     codes.into_iter().min_by_key(|code| std::cmp::Reverse(status(code))).unwrap_or(0)
 }
 
 /// The exit code of judgements; panics and nondeterminism count whatever was expected, unless
 /// that is what was expected.
-pub fn exit_code<'a>(
+pub(crate) fn exit_code<'a>(
     evaluations: impl IntoIterator<Item = &'a Evaluation>,
     aggregates: impl IntoIterator<Item = &'a Aggregate>,
 ) -> u8 {
@@ -209,7 +209,8 @@ pub(crate) fn breakdown<'a>(
 }
 
 /// Judges an expectation on the points of its scenario, one fold each.
-pub fn evaluate(expectation: &Expectation, aggregates: &[&Aggregate]) -> Evaluation {
+#[cfg(test)]
+pub(crate) fn evaluate(expectation: &Expectation, aggregates: &[&Aggregate]) -> Evaluation {
     let found = |at| of_point(&expectation.claim, at, (&[], aggregates), &[]);
     evaluate_in_detail(expectation, aggregates, found).0
 }
@@ -428,7 +429,7 @@ const fn class_code(class: Class) -> u8 {
 }
 
 /// The exit code of a run that ends so where it should not.
-pub const fn verdict_code(verdict: Verdict) -> u8 {
+pub(crate) const fn verdict_code(verdict: Verdict) -> u8 {
     match verdict {
         // A run passes where it should have failed.
         Verdict::Pass => Status::Unsafe.code(),

@@ -14,7 +14,7 @@ const KEPT: usize = 5;
 
 /// The evidence from the runs of one point.
 #[derive(Clone, Debug, Default)]
-pub struct FailingSeeds {
+pub(crate) struct FailingSeeds {
     first: Option<u64>,
     verdicts: BTreeMap<Verdict, Vec<u64>>,
     broken: BTreeMap<String, Vec<u64>>,
@@ -32,7 +32,7 @@ struct Extremes {
 
 impl FailingSeeds {
     /// Takes in the next run of the point.
-    pub fn add(&mut self, outcome: &Outcome) {
+    pub(crate) fn add(&mut self, outcome: &Outcome) {
         let broken = outcome.breaches.iter().map(|breach| breach.property.to_owned());
         let values = outcome.measures().filter_map(|(metric, measure)| match measure {
             Measure::Value(value) | Measure::Censored(value) => Some((metric.name, value)),
@@ -47,7 +47,7 @@ impl FailingSeeds {
     }
 
     /// The same of a run of which this is known: its verdict, what it broke, and some of its metrics.
-    pub fn take(
+    pub(crate) fn take(
         &mut self,
         seed: u64,
         verdict: Verdict,
@@ -76,7 +76,7 @@ impl FailingSeeds {
 
     /// Seeds that speak against the claim, in order; for a claim that no run alone can refute,
     /// those that come nearest to it, or the first.
-    pub fn against(&self, claim: &Claim) -> Vec<u64> {
+    pub(crate) fn against(&self, claim: &Claim) -> Vec<u64> {
         let found = match claim {
             Claim::Property { name, holds: true } => {
                 self.broken.get(name.as_str()).cloned().unwrap_or_default()
@@ -119,7 +119,7 @@ impl FailingSeeds {
     }
 
     /// What a run showed that speaks against a claim, if it broke a property.
-    pub fn witness(&self, seed: u64) -> Option<&str> {
+    pub(crate) fn witness(&self, seed: u64) -> Option<&str> {
         self.witnesses.get(&seed).map(String::as_str)
     }
 

@@ -7,7 +7,7 @@ use crate::runs::plan::Plan;
 use crate::runs::sweep::RunResult;
 
 /// A run that failed, as it is told at once.
-pub struct Failure {
+pub(crate) struct Failure {
     pub(crate) run: u64,
     pub(crate) point: usize,
     pub(crate) seed: u64,
@@ -21,7 +21,7 @@ pub struct Failure {
 
 impl Failure {
     /// The failure of a run, if it is one.
-    pub fn of(made: &RunResult) -> Option<Self> {
+    pub(crate) fn of(made: &RunResult) -> Option<Self> {
         let Outcome { seed, verdict, events, .. } = made.outcome;
         if matches!(verdict, Verdict::Pass | Verdict::Inconclusive) {
             return None;
@@ -46,7 +46,7 @@ impl Failure {
     }
 
     /// One line on it.
-    pub fn line(&self, plan: &Plan) -> String {
+    pub(crate) fn line(&self, plan: &Plan) -> String {
         let point = &plan.points[self.point];
         let label = crate::load::label::with_protocol(point, None);
         let (run, seed, verdict) = (self.run, self.seed, self.verdict);

@@ -12,7 +12,7 @@ const SHOWN: usize = 12;
 
 /// The marks that no run of some points reached, and of a sweep of one point how many runs reached
 /// the others, and how often.
-pub fn lines(folds: &[Aggregate]) -> Vec<String> {
+pub(crate) fn lines(folds: &[Aggregate]) -> Vec<String> {
     if folds.len() > SHOWN {
         return of_all(folds).into_iter().collect();
     }
@@ -80,7 +80,7 @@ fn spans(points: &[usize]) -> String {
 }
 
 /// How many runs of a point reached each mark, and how often.
-pub fn json(aggregate: &Aggregate) -> Json {
+pub(crate) fn json(aggregate: &Aggregate) -> Json {
     let counts = aggregate.marks.iter().map(|(name, Reached { runs, times, .. })| {
         ((*name).to_owned(), json!({ "runs": runs, "times": times }))
     });

@@ -3,13 +3,13 @@
 pub(crate) mod samples;
 pub(crate) mod loss;
 pub(crate) mod real_system;
-pub mod evaluate;
-pub mod evidence;
-pub mod comparison;
+pub(crate) mod evaluate;
+pub(crate) mod evidence;
+pub(crate) mod comparison;
 #[cfg(feature = "command-line")]
 pub(crate) mod failure;
 #[cfg(feature = "command-line")]
-pub mod marks;
+pub(crate) mod marks;
 #[cfg(feature = "command-line")]
 pub(crate) mod yearly;
 #[cfg(feature = "command-line")]

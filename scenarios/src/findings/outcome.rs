@@ -8,7 +8,7 @@ use crate::runs::decisions::option_name;
 use crate::runs::table::{assumptions, class_word};
 
 /// The mark of a verdict.
-pub const fn verdict_mark(verdict: Verdict) -> &'static str {
+pub(crate) const fn verdict_mark(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Pass => "✓",
         Verdict::Inconclusive => "?",

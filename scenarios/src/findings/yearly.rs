@@ -10,8 +10,8 @@ use reports::stats::metric_mean;
 use sim_core::fault::FaultKind;
 use sim_core::outcome::Metrics;
 
+use crate::base::numbers::short;
 use crate::load::point::Point;
-use crate::load::question::short;
 use crate::load::scenario::Scenario;
 use crate::runs::plan::Section;
 

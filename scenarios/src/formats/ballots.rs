@@ -38,7 +38,7 @@ const MOST_LINES: usize = 2 * MOST_BALLOTS + 1_000;
 
 /// The options, and what each is worth to each voter; 0 for one that the ballot does not rank.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Election {
+pub(crate) struct Election {
     /// The names of the options.
     pub options: Vec<String>,
     /// A row for each voter.
@@ -48,7 +48,7 @@ pub struct Election {
 /// What the numbers of a table mean that has a column for each option.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-pub enum Cells {
+pub(crate) enum Cells {
     /// 1 is the best; equal numbers are a tie, and an empty cell is not ranked.
     Ranks,
     /// The higher, the better.
@@ -73,7 +73,8 @@ pub(crate) struct Options {
 ///
 /// # Errors
 /// The first line that is none of the format.
-pub fn parse(text: &str, cells: Option<Cells>) -> Result<Election, Wrong> {
+#[cfg(test)]
+pub(crate) fn parse(text: &str, cells: Option<Cells>) -> Result<Election, Wrong> {
     read(&Input::new(text), &Options { cells, ..Options::default() })
 }
 

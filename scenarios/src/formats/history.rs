@@ -1,8 +1,8 @@
 //! Recorded histories: which client asked for what, when it was answered, and whether a sequential
 //! object could have answered so.
 
-pub mod value;
-pub mod model;
+pub(crate) mod value;
+pub(crate) mod model;
 pub(crate) mod events;
 #[cfg(feature = "command-line")]
 pub(crate) mod transactions;
@@ -23,9 +23,7 @@ use crate::formats::input::Input;
 
 /// An operation of a history, with where it stands in its file.
 #[derive(Clone, Debug)]
-pub struct Recorded {
-    /// Who asked.
-    pub process: Value,
+pub(crate) struct Recorded {
     /// What the search needs. Times are places in the file, whose order is that of events.
     pub operation: Operation<Call, Value>,
     /// The line of its invocation, and that of its end.
@@ -33,27 +31,18 @@ pub struct Recorded {
 }
 
 /// What is wrong with a file, and on which line.
-pub type Wrong = (usize, String);
+pub(crate) type Wrong = (usize, String);
 
 /// Whose conventions a history has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[cfg_attr(feature = "command-line", derive(clap::ValueEnum))]
-pub enum Dialect {
+pub(crate) enum Dialect {
     /// An operation that failed did not take place.
     Jepsen,
     /// The same, and a read of nil says nothing.
     Knossos,
     /// A compare-and-set that failed without an error found another value.
     Porcupine,
-}
-
-/// The operations of a text, as Jepsen means them.
-///
-/// # Errors
-/// The line on which it makes no sense.
-pub fn read(text: &str, model: Model) -> Result<Vec<Recorded>, Wrong> {
-    let input = Input::new(text);
-    operations(&events::exchanges(&input)?, model, Dialect::Jepsen, &input)
 }
 
 pub(crate) fn operations(
@@ -66,7 +55,7 @@ pub(crate) fn operations(
     let of =
         |event: &Value| keyed(event.field("key").clone(), event.field("value").clone(), has_keys);
     let (mut history, mut first_argument) = (Vec::new(), None);
-    for Exchange { process, lines, invoked, ended, outcome, request, response } in exchanges {
+    for Exchange { lines, invoked, ended, outcome, request, response, .. } in exchanges {
         let name = request.field("f").name().unwrap_or_default();
         if let Some(value) = model::lock_step(name) {
             // Jepsen's tests also write the owner or a fencing token there.
@@ -92,7 +81,7 @@ pub(crate) fn operations(
                 call: Call { verb: Verb::Swap, key, value },
                 outcome,
             };
-            history.push(Recorded { process: process.clone(), operation, lines: *lines });
+            history.push(Recorded { operation, lines: *lines });
             continue;
         }
         let &(_, verb) = Verb::NAMES
@@ -141,7 +130,7 @@ pub(crate) fn operations(
             _ => answered(found),
         };
         let operation = Operation { invoked: *invoked, call: Call { verb, key, value }, outcome };
-        history.push(Recorded { process: process.clone(), operation, lines: *lines });
+        history.push(Recorded { operation, lines: *lines });
     }
     mistyped(&history).map_or(Ok(history), Err)
 }
@@ -185,7 +174,7 @@ fn keyed(key: Value, value: Value, has_keys: bool) -> (Value, Value) {
 }
 
 /// What a search found.
-pub enum Found {
+pub(crate) enum Found {
     /// A sequential object could have answered so.
     Linearizable,
     /// None could: the places of as few operations as show it.
@@ -220,11 +209,6 @@ pub(crate) fn anomaly(history: &[Recorded], model: Model) -> Option<Anomaly> {
 /// together cost a seventh of the last.
 const FIRST_STATES: usize = 20_000;
 const GROWTH: usize = 8;
-
-/// Judges a history.
-pub fn judge(history: &[Recorded], model: Model, states: usize) -> Found {
-    judge_in_rounds(history, model, states, &|_, _| {})
-}
 
 /// The same. All keys are tried on a small budget before it is raised, so that a hard one hides no easy violation.
 /// `on_round` is told the number of undecided keys and their budget, from the second round on.

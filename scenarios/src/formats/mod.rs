@@ -1,6 +1,6 @@
 //! Readers of the data files that people have: tables, ballots, topologies and histories.
 
-pub mod sheet;
+pub(crate) mod sheet;
 pub(crate) mod markdown;
 pub(crate) mod input;
 pub(crate) mod ping;
@@ -8,7 +8,7 @@ pub(crate) mod histogram;
 pub(crate) mod fio;
 pub(crate) mod configuration;
 pub(crate) mod answers;
-pub mod ballots;
-pub mod rows;
-pub mod topology;
-pub mod history;
+pub(crate) mod ballots;
+pub(crate) mod rows;
+pub(crate) mod topology;
+pub(crate) mod history;

@@ -13,7 +13,7 @@ use crate::formats::sheet::{Sheet, Wrong};
 
 /// A setting that is a list of tables.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct List {
+pub(crate) struct List {
     /// Its name, as JSON and TOML have it.
     pub name: &'static str,
     /// The key that every table has.
@@ -21,10 +21,10 @@ pub struct List {
 }
 
 /// The operations of a workload.
-pub const OPERATIONS: List = List { name: "operations", key: "do" };
+pub(crate) const OPERATIONS: List = List { name: "operations", key: "do" };
 
 /// The faults of a run.
-pub const FAULTS: List = List { name: "fault", key: "kind" };
+pub(crate) const FAULTS: List = List { name: "fault", key: "kind" };
 
 /// Units that can end the name of a column.
 const UNITS: [&str; 7] = ["ns", "us", "µs", "ms", "s", "min", "h"];
@@ -50,7 +50,12 @@ const LONGEST_PAUSE: i64 = 1_000;
 ///
 /// # Errors
 /// The first place that is none of the format.
-pub fn parse(text: &str, list: List, every: Option<Duration>) -> Result<Vec<(usize, Json)>, Wrong> {
+#[cfg(test)]
+pub(crate) fn parse(
+    text: &str,
+    list: List,
+    every: Option<Duration>,
+) -> Result<Vec<(usize, Json)>, Wrong> {
     read(&Input::new(text), list, every)
 }
 

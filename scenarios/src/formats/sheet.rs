@@ -8,7 +8,7 @@ use csv::StringRecord;
 pub(crate) use margins::is_total;
 
 /// What is wrong, with its line.
-pub type Wrong = (usize, String);
+pub(crate) type Wrong = (usize, String);
 
 /// How many rows may stand above the names of the columns.
 const MOST_TITLES: usize = 50;
@@ -24,7 +24,7 @@ type IsHead<'a> = &'a dyn Fn(&StringRecord, Option<&StringRecord>) -> bool;
 
 /// A table, from the names of its columns on.
 #[derive(Debug)]
-pub struct Sheet {
+pub(crate) struct Sheet {
     /// The names of the columns.
     pub names: StringRecord,
     /// The rows that are not empty, each with its line.
@@ -55,7 +55,8 @@ impl Sheet {
     ///
     /// # Errors
     /// The first row that has cells beyond the columns.
-    pub fn find(
+    #[cfg(test)]
+    pub(crate) fn find(
         text: &str,
         is_head: impl Fn(&StringRecord, Option<&StringRecord>) -> bool,
     ) -> Result<Option<Self>, Wrong> {
@@ -141,12 +142,12 @@ impl Sheet {
     }
 
     /// The line of the names.
-    pub fn line(&self) -> usize {
+    pub(crate) fn line(&self) -> usize {
         line(&self.names)
     }
 
     /// The number in a cell, as programs write it; `None` if it is none, or could be two.
-    pub fn plain(&self, cell: &str) -> Option<String> {
+    pub(crate) fn plain(&self, cell: &str) -> Option<String> {
         let cell = &if cell.is_ascii() { cell.to_owned() } else { cell.replace(GROUPING, "") };
         let plain = match self.decimal_comma {
             Some(true) => ungrouped(cell, '.')?.replace(',', "."),
@@ -157,7 +158,7 @@ impl Sheet {
     }
 
     /// The value of [`Sheet::plain`].
-    pub fn number(&self, cell: &str) -> Option<f64> {
+    pub(crate) fn number(&self, cell: &str) -> Option<f64> {
         self.plain(cell)?.parse().ok()
     }
 }

@@ -53,7 +53,8 @@ impl Path {
 
 /// The quickest path between two nodes.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Route {
+#[cfg(test)]
+pub(crate) struct Route {
     /// The delay of all its links, in nanoseconds.
     pub delay: f64,
     /// The bandwidth of its narrowest link.
@@ -62,7 +63,7 @@ pub struct Route {
 
 /// Places and the links between them. The first places are the nodes of the cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct Topology {
+pub(crate) struct Topology {
     places: Vec<String>,
     /// The links from each place, with where they lead.
     links: Vec<Vec<(usize, Path)>>,
@@ -74,7 +75,8 @@ pub struct Topology {
 ///
 /// # Errors
 /// The first place that is none of the format.
-pub fn parse(text: &str) -> Result<Topology, Wrong> {
+#[cfg(test)]
+pub(crate) fn parse(text: &str) -> Result<Topology, Wrong> {
     read(&Input::new(text), &Options { nodes: Some(0), ..Options::default() })
 }
 
@@ -85,17 +87,13 @@ pub(crate) fn read(input: &Input<'_>, options: &Options) -> Result<Topology, Wro
 
 impl Topology {
     /// The number of places.
-    pub fn len(&self) -> usize {
+    pub(crate) fn len(&self) -> usize {
         self.places.len()
     }
 
-    /// Whether there is no place.
-    pub fn is_empty(&self) -> bool {
-        self.places.is_empty()
-    }
-
     /// The quickest paths from a place to all others; `None` where there is none.
-    pub fn routes(&self, from: usize) -> Vec<Option<Route>> {
+    #[cfg(test)]
+    pub(crate) fn routes(&self, from: usize) -> Vec<Option<Route>> {
         let route = |path: Path| Route {
             delay: path.delay as f64,
             bytes_per_second: path.bytes_per_second,
@@ -123,7 +121,7 @@ impl Topology {
     }
 
     /// The name of a place.
-    pub fn name(&self, place: usize) -> &str {
+    pub(crate) fn name(&self, place: usize) -> &str {
         &self.places[place]
     }
 }

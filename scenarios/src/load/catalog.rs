@@ -23,7 +23,7 @@ use crate::systems;
 static CATALOG: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/catalog");
 
 /// How the trace of a run begins, in a file: no scenario does.
-pub const MAGIC: &str = "synod-trace ";
+pub(crate) const MAGIC: &str = "synod-trace ";
 
 /// How the name of a scenario ends that a sweep wrote with all its settings.
 pub(crate) const RESOLVED: &str = ".resolved.toml";
@@ -51,7 +51,7 @@ pub struct Found {
 }
 
 /// The name of a file in a folder of results: the scenario itself, and what it extends, the nearest first.
-pub fn stored_name(stem: &str, depth: usize) -> String {
+pub(crate) fn stored_name(stem: &str, depth: usize) -> String {
     match depth {
         0 => format!("{stem}.toml"),
         depth => format!("{stem}.base{depth}.toml"),
@@ -59,7 +59,7 @@ pub fn stored_name(stem: &str, depth: usize) -> String {
 }
 
 /// What a file in a folder of results extends, which lies beside it.
-pub fn stored_base(file: &Path) -> Option<PathBuf> {
+pub(crate) fn stored_base(file: &Path) -> Option<PathBuf> {
     let stem = file.file_stem()?.to_str()?;
     let (stem, depth) = match stem.rsplit_once(".base") {
         Some((stem, depth)) => (stem, depth.parse().ok()?),
@@ -94,7 +94,7 @@ static BUILT_IN: LazyLock<Vec<(String, &'static str)>> = LazyLock::new(|| {
 });
 
 /// What the reference to a data file begins with.
-pub const DATA: &str = "data:";
+pub(crate) const DATA: &str = "data:";
 
 /// What follows [`DATA`] for recorded answers. It stays in the stem, so that a stored copy without it is known to be
 /// from a release that read such files by other rules.
@@ -114,7 +114,7 @@ fn data(name: &str, beside: Option<&Path>) -> Result<Found, Error> {
 ///
 /// # Errors
 /// When there is no such thing, or it is not a text of reasonable size.
-pub fn find(reference: &str, beside: Option<&Path>) -> Result<Found, Error> {
+pub(crate) fn find(reference: &str, beside: Option<&Path>) -> Result<Found, Error> {
     look_up(reference, beside)?.ok_or_else(|| not_found(reference))
 }
 
@@ -197,7 +197,7 @@ fn by_name(reference: &str) -> Option<Found> {
 }
 
 /// What [`Found::shown`] begins with where a protocol was named.
-pub const PROTOCOL: &str = "protocol:";
+pub(crate) const PROTOCOL: &str = "protocol:";
 
 /// The name that means the role, although a protocol has it too, unless it stands beside other protocols.
 const ROLE: &str = "consensus-builder";

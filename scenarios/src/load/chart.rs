@@ -120,7 +120,9 @@ pub struct Chart {
 }
 
 /// What may be written in a `[[chart]]`.
-pub fn schema(generator: &mut sim_core::schema::SchemaGenerator) -> sim_core::schema::Schema {
+pub(crate) fn schema(
+    generator: &mut sim_core::schema::SchemaGenerator,
+) -> sim_core::schema::Schema {
     use sim_core::schema::JsonSchema as _;
     let mut schema = Keys::json_schema(generator);
     if let Some(keys) = schema.get_mut("properties").and_then(serde_json::Value::as_object_mut) {
@@ -137,7 +139,7 @@ pub fn schema(generator: &mut sim_core::schema::SchemaGenerator) -> sim_core::sc
 ///
 /// # Errors
 /// What is wrong with it, at its place in `root`.
-pub fn read(
+pub(crate) fn read(
     settings: &Settings,
     index: usize,
     points: &[Point],

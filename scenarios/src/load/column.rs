@@ -87,7 +87,7 @@ impl Unit {
 }
 
 /// The cells of a point that all its rows share: protocol, scenario, parameters, n and f.
-pub fn point_cells(point: &Point, parameters: &[Parameter]) -> Vec<String> {
+pub(crate) fn point_cells(point: &Point, parameters: &[Parameter]) -> Vec<String> {
     let contract = point.simulation.contract();
     let tolerated = match contract.liveness.faulty {
         u32::MAX => contract.safety.byzantine,

@@ -29,8 +29,6 @@ mod network;
 mod team;
 mod script;
 
-pub use measured::numbers;
-
 use delays::Use;
 use files::Files;
 use measured::{is_same, letters};

@@ -14,7 +14,7 @@ use sim_core::settings::Settings;
 use sim_core::simulation::Entry;
 
 /// The version that holds where a scenario in the long form names none.
-pub const DEFAULTS: u32 = 7;
+pub(crate) const DEFAULTS: u32 = 7;
 
 /// The latest version, which holds for the short form.
 pub(crate) const NEWEST: u32 = 8;

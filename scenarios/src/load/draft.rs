@@ -135,7 +135,7 @@ impl<C> Draft<C> {
 }
 
 /// Why a document could not be put together.
-pub enum LayerError {
+pub(crate) enum LayerError {
     /// A file could not be read.
     Error(Error),
     /// What is written in them is wrong.

@@ -14,10 +14,10 @@ use crate::load::defaults::{Change, Defaults};
 use crate::load::schema;
 
 /// The most points that are drawn for each combination of the axes.
-pub const MOST_DRAWS: usize = 10_000;
+pub(crate) const MOST_DRAWS: usize = 10_000;
 
 /// The settings that can be drawn for a protocol.
-pub struct Draw {
+pub(crate) struct Draw {
     settings: Vec<Drawable>,
     /// Whether every other draw takes all values alike often. Some bugs need several rare settings at
     /// once, and others one rare setting among usual ones.
@@ -42,7 +42,7 @@ const SINCE: &str = "x-drawn-since";
 impl Draw {
     /// What can be drawn around the resolved settings of a scenario, whose defaults have this version. What
     /// the scenario itself sets stays, but for the number of nodes.
-    pub fn around(
+    pub(crate) fn around(
         entry: &Entry,
         resolved: &Json,
         defaults: u32,
@@ -105,7 +105,7 @@ impl Draw {
     }
 
     /// The settings of the scenario itself, by path.
-    pub fn own(&self) -> Vec<(String, Json)> {
+    pub(crate) fn own(&self) -> Vec<(String, Json)> {
         let own = self.settings.iter().map(|it| (it.path.clone(), it.own.clone()));
         own.filter(|(_, value)| !value.is_null()).collect()
     }
@@ -126,7 +126,7 @@ impl Draw {
     }
 
     /// The settings of a draw. Half of them are those of the scenario, but for every other draw.
-    pub fn settings(&self, number: u64) -> Vec<(String, Json)> {
+    pub(crate) fn settings(&self, number: u64) -> Vec<(String, Json)> {
         let mut random = Streams::new(number).chacha(Stream::Load, 0);
         let is_wild = self.has_wild && number % 2 == 1;
         let mut drawn = |it: &Drawable| {

@@ -9,7 +9,7 @@ use crate::load::point::{plain, text};
 
 /// An entry of `exclude`: the settings of the points that are left out.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Exclusion {
+pub(crate) struct Exclusion {
     /// The settings, by path; a list means any of its values.
     pub settings: Vec<(String, Json)>,
     /// Why they are left out, if the scenario says so.
@@ -25,7 +25,7 @@ const REASON: &str = "reason";
 const DESCRIBED: usize = 3;
 
 /// Reads `exclude`, and notes what is wrong with it.
-pub fn read(exclude: &Settings, wrong: &mut Vec<Diagnostic>) -> Vec<Exclusion> {
+pub(crate) fn read(exclude: &Settings, wrong: &mut Vec<Diagnostic>) -> Vec<Exclusion> {
     let mut refuse = |origin: Origin, label: &str| {
         wrong.push(Diagnostic::new("E0305", "invalid `exclude` in [sweep]", origin).label(label));
     };
@@ -63,7 +63,7 @@ pub fn read(exclude: &Settings, wrong: &mut Vec<Diagnostic>) -> Vec<Exclusion> {
 
 impl Exclusion {
     /// Whether a point is left out that has these settings, and these values on the axes.
-    pub fn covers(&self, document: &Settings, params: &[(String, Settings)]) -> bool {
+    pub(crate) fn covers(&self, document: &Settings, params: &[(String, Settings)]) -> bool {
         self.settings.iter().all(|(path, wanted)| {
             // `tolerates` is an axis, and no setting of a document.
             let on_axis = || params.iter().find(|(axis, _)| axis == path).map(|(_, value)| value);
@@ -75,7 +75,7 @@ impl Exclusion {
     }
 
     /// That no point has these settings.
-    pub fn without_effect(&self) -> Diagnostic {
+    pub(crate) fn without_effect(&self) -> Diagnostic {
         let title = "this entry of `exclude` leaves out nothing";
         let label = "no combination of the axes has these settings";
         Diagnostic::new("E0305", title, self.origin).label(label)
@@ -90,7 +90,7 @@ impl Exclusion {
 }
 
 /// One line on the points that were left out, of all; `counts` has how many each entry covers.
-pub fn summary(
+pub(crate) fn summary(
     exclusions: &[Exclusion],
     counts: &[usize],
     (out, all): (usize, usize),

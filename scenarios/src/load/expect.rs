@@ -15,9 +15,10 @@ use crate::load::point::{Point, text};
 use records::outage;
 
 pub(crate) use keys::entries;
+pub(crate) use keys::read;
+pub(crate) use keys::schema;
 #[cfg(feature = "charts")]
 pub(crate) use keys::{condition, known_metric, meets};
-pub use keys::{read, schema};
 
 /// The subject of the limit `rpo`: the span of the lost writes, also of those that the runs kept only by luck.
 pub(crate) static RPO: Metric = Metric {
@@ -247,7 +248,7 @@ pub(crate) fn limits(ends: [Option<f64>; 2], amount: impl Fn(f64) -> String) -> 
 }
 
 /// The expectations that every scenario has, given those that it writes down, for so many points.
-pub fn sound(expectations: &[Expectation], points: usize) -> Vec<Expectation> {
+pub(crate) fn sound(expectations: &[Expectation], points: usize) -> Vec<Expectation> {
     sound_but(expectations, points, &|_, _| false)
 }
 

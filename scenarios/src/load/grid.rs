@@ -25,20 +25,20 @@ pub struct Axis {
 }
 
 /// The axis of how many faults a protocol is to survive: each gets the fewest nodes that do.
-pub const TOLERATES: &str = "tolerates";
+pub(crate) const TOLERATES: &str = "tolerates";
 
 /// The axes that turn to another protocol.
-pub const PROTOCOL_AXES: [&str; 2] = ["protocol", "protocol.kind"];
+pub(crate) const PROTOCOL_AXES: [&str; 2] = ["protocol", "protocol.kind"];
 
 /// The key that names the axis whose values `compare` takes as its sides.
 pub(crate) const SIDES: &str = key::SIDES.path;
 
 /// The most points of a sweep: each is an experiment held in memory.
-pub const MOST_POINTS: usize = 100_000;
+pub(crate) const MOST_POINTS: usize = 100_000;
 
 /// The axes under `[sweep] over`, in the order in which they were written. Tables lead on:
 /// `over.network.loss` and `over."network.loss"` are the same.
-pub fn axes(over: &Settings, wrong: &mut Vec<Diagnostic>) -> Vec<Axis> {
+pub(crate) fn axes(over: &Settings, wrong: &mut Vec<Diagnostic>) -> Vec<Axis> {
     if !matches!(over.value, Value::Table(_)) {
         wrong.push(
             Diagnostic::new("E0301", "`over` must be a table of axes", over.origin)
@@ -76,7 +76,11 @@ fn empty(path: &str, origin: Origin) -> Diagnostic {
 ///
 /// # Errors
 /// What is wrong with it, at its place.
-pub fn axis_argument(argument: &str, sources: &mut Sources) -> Result<Axis, Vec<Diagnostic>> {
+#[cfg(test)]
+pub(crate) fn axis_argument(
+    argument: &str,
+    sources: &mut Sources,
+) -> Result<Axis, Vec<Diagnostic>> {
     axis(&argument.into(), sources)
 }
 
@@ -189,12 +193,12 @@ fn range(text: &str, origin: Origin) -> Result<Vec<Settings>, String> {
 }
 
 /// How many points the axes span.
-pub fn count(axes: &[Axis]) -> usize {
+pub(crate) fn count(axes: &[Axis]) -> usize {
     axes.iter().fold(1, |count, axis| count.saturating_mul(axis.values.len()))
 }
 
 /// The value of each axis at point `index`, the last axis turning fastest.
-pub fn combination(axes: &[Axis], mut index: usize) -> Vec<&Settings> {
+pub(crate) fn combination(axes: &[Axis], mut index: usize) -> Vec<&Settings> {
     let mut values: Vec<&Settings> = axes
         .iter()
         .rev()

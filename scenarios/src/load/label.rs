@@ -25,7 +25,7 @@ use crate::team::panel;
 const LONGEST_VALUE: usize = 32;
 
 /// The label of a point's protocol, or else its name with its planted bug if it has one: the column `protocol`.
-pub fn protocol_name(point: &Point) -> String {
+pub(crate) fn protocol_name(point: &Point) -> String {
     if let Some(label) = &point.derived.label {
         return label.clone();
     }
@@ -36,7 +36,7 @@ pub fn protocol_name(point: &Point) -> String {
 }
 
 /// All swept settings of a point: `loss=1% nodes=5`.
-pub fn label(point: &Point) -> String {
+pub(crate) fn label(point: &Point) -> String {
     settings(point, |_| true).join(" ")
 }
 

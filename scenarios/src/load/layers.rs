@@ -2,7 +2,5 @@
 //!
 //! These are the public paths of what the passes of `draft` are made of.
 
-pub use crate::load::catalog::Find;
-pub use crate::load::draft::LayerError;
-pub use crate::load::draft::file::{Chain, extended, unify_names};
-pub use crate::load::draft::scenario::{apply_profile, apply_set, key_of};
+pub(crate) use crate::load::draft::LayerError;
+pub(crate) use crate::load::draft::file::{Chain, extended, unify_names};

@@ -27,9 +27,10 @@ use crate::base::document::{splice, take_at};
 use crate::base::key::{self, Key};
 use crate::base::registry;
 use crate::base::values::section;
-pub use crate::base::values::{argument, at, inline, plain, read, settings, text};
+pub(crate) use crate::base::values::{argument, read, text};
+pub use crate::base::values::{at, inline, plain, settings};
 use crate::load::data::DRAWN;
-pub use crate::load::defaults::DEFAULTS;
+pub(crate) use crate::load::defaults::DEFAULTS;
 use crate::load::defaults::{Change, Defaults, are_earlier, is_earlier, schemas};
 use crate::load::derived::{Assumed, DEFAULT, Derived};
 use crate::load::draft::Draft;
@@ -38,7 +39,7 @@ use crate::load::grid::{Axis, combination};
 use crate::load::identity::RESOLVED_FROM;
 use crate::load::need;
 use crate::load::program::PROGRAM;
-pub use crate::load::program::protocol_of;
+pub(crate) use crate::load::program::protocol_of;
 use crate::load::template::{self, Template};
 use crate::load::tolerance::Tolerance;
 use crate::load::variant;
@@ -525,7 +526,7 @@ const MOST_FAULTS: i64 = 100;
 ///
 /// # Errors
 /// That there is no such number, and why.
-pub fn fewest_nodes(root: &Settings, faults: &Settings) -> Result<Option<u32>, String> {
+pub(crate) fn fewest_nodes(root: &Settings, faults: &Settings) -> Result<Option<u32>, String> {
     let Value::Integer(wanted @ 1..=MOST_FAULTS) = faults.value else {
         return Err(format!("a number of faults is a whole number from 1 to {MOST_FAULTS}"));
     };
@@ -724,7 +725,11 @@ fn nodes(root: &Settings, errors: &mut Vec<Diagnostic>) -> Option<u32> {
 }
 
 /// The tables of `[[key]]`.
-pub fn list<'a>(root: &'a Settings, key: &str, errors: &mut Vec<Diagnostic>) -> &'a [Settings] {
+pub(crate) fn list<'a>(
+    root: &'a Settings,
+    key: &str,
+    errors: &mut Vec<Diagnostic>,
+) -> &'a [Settings] {
     match root.get(key).map(|settings| (&settings.value, settings.origin)) {
         None => &[],
         Some((Value::List(items), _)) => items,

@@ -110,7 +110,7 @@ pub(crate) fn kept_in(file: &Path, text: &str) -> String {
 ///
 /// # Errors
 /// That there is no `[protocol]`, no `kind`, or no such kind.
-pub fn protocol_of(root: &Settings) -> Result<&'static Entry, Diagnostic> {
+pub(crate) fn protocol_of(root: &Settings) -> Result<&'static Entry, Diagnostic> {
     let names: Vec<&str> = registry::entries().iter().map(|entry| entry.name).collect();
     let table = root.get("protocol").ok_or_else(|| {
         Diagnostic::new("E0109", "the key `protocol` is missing", root.origin)

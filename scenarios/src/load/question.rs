@@ -8,14 +8,13 @@ use sim_core::outcome::{Metric, Metrics};
 use sim_core::places::{Place, of_place, place_metrics};
 use sim_core::simulation::Entry;
 
-pub use crate::base::numbers::{short, unit};
 use crate::base::registry::meaning;
 use crate::load::expect::{Claim, Expectation, Stat};
 use crate::load::point::Point;
 
 /// A statistic that belongs to the answer.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub struct Asked {
+pub(crate) struct Asked {
     /// The metric.
     pub metric: &'static Metric,
     /// The statistic over the runs of a point.
@@ -28,13 +27,13 @@ pub struct Asked {
 
 /// What the answer of a scenario is about. The minimum and maximum of a sample have no interval and
 /// answer nothing.
-pub fn asked(expectations: &[Expectation], points: &[Point]) -> Vec<Asked> {
+pub(crate) fn asked(expectations: &[Expectation], points: &[Point]) -> Vec<Asked> {
     let expected = expected(expectations);
     if expected.is_empty() { usual(points) } else { expected }
 }
 
 /// The metrics that expectations name, in their order.
-pub fn expected(expectations: &[Expectation]) -> Vec<Asked> {
+pub(crate) fn expected(expectations: &[Expectation]) -> Vec<Asked> {
     let mut asked: Vec<Asked> = Vec::new();
     for expectation in expectations {
         let Claim::Metric { metric, stat, min, max } = expectation.claim else { continue };
@@ -50,7 +49,7 @@ pub fn expected(expectations: &[Expectation]) -> Vec<Asked> {
 }
 
 /// The metrics that the problems of some points are about.
-pub fn usual(points: &[Point]) -> Vec<Asked> {
+pub(crate) fn usual(points: &[Point]) -> Vec<Asked> {
     let mut asked: Vec<Asked> = Vec::new();
     for metric in points.iter().flat_map(about) {
         if asked.iter().all(|known| known.metric.name != metric.name) {
@@ -63,7 +62,7 @@ pub fn usual(points: &[Point]) -> Vec<Asked> {
 
 /// The metrics that a point is about, the best first. Of a service people ask for its outages under faults,
 /// and for its latency where nothing goes wrong: by region, where there are regions.
-pub fn about(point: &Point) -> Vec<&'static Metric> {
+pub(crate) fn about(point: &Point) -> Vec<&'static Metric> {
     let setup = point.simulation.setup();
     let (has_regions, is_calm) = (!setup.network.regions.is_empty(), setup.faults.is_empty());
     let by_region = |what: Place| {
@@ -86,13 +85,13 @@ fn general(name: &str) -> Option<&'static Metric> {
 }
 
 /// The region whose clients a metric is about, if they wait: for the end of an outage, or for an answer.
-pub fn region_of(metric: &str) -> Option<&'static str> {
+pub(crate) fn region_of(metric: &str) -> Option<&'static str> {
     of_place(metric).filter(|it| it.what != Place::InTime).map(|it| it.region)
 }
 
 /// The metrics that answer for a problem, the best first. Where the problem names none, these are the first
 /// of its own and the latency.
-pub fn defaults(entry: &Entry) -> Vec<&'static Metric> {
+pub(crate) fn defaults(entry: &Entry) -> Vec<&'static Metric> {
     let own = || entry.metrics.iter();
     if entry.about.metrics.is_empty() {
         return own().take(1).chain(general(Metrics::LATENCY)).collect();
@@ -102,12 +101,12 @@ pub fn defaults(entry: &Entry) -> Vec<&'static Metric> {
 }
 
 /// Whether a metric is about how long operations wait, which means what their answer means.
-pub fn is_latency(metric: &str) -> bool {
+pub(crate) fn is_latency(metric: &str) -> bool {
     meaning(metric).over == Over::Requests
 }
 
 /// What a sentence or an axis calls a metric: its name, if it has no other.
-pub fn plain_words(metric: &str) -> &str {
+pub(crate) fn plain_words(metric: &str) -> &str {
     match meaning(metric).words {
         "" => metric,
         words => words,
@@ -115,7 +114,7 @@ pub fn plain_words(metric: &str) -> &str {
 }
 
 /// A metric in words that stand alone, as on an axis: a median or a mean within a run says so.
-pub fn label(metric: &str) -> String {
+pub(crate) fn label(metric: &str) -> String {
     let words = plain_words(metric);
     let mut within = [("_p50_", "median "), ("_mean_", "mean ")].into_iter();
     let lacking = within.find(|(part, word)| metric.contains(part) && !words.contains(word));
@@ -123,7 +122,7 @@ pub fn label(metric: &str) -> String {
 }
 
 /// A metric in words, with its name.
-pub fn words(metric: &str) -> String {
+pub(crate) fn words(metric: &str) -> String {
     match meaning(metric).words {
         "" => metric.to_owned(),
         words => format!("{words} ({metric})"),
@@ -133,6 +132,7 @@ pub fn words(metric: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::numbers::short;
     use crate::base::registry;
     use crate::load::scenario::of_text;
 

@@ -26,7 +26,7 @@ const DOWN: [f64; 3] = [0.01, 0.1, 0.3];
 const READ_SHARES: [f64; 5] = [0.0, 0.25, 0.5, 0.75, 1.0];
 
 /// A system and what it is for.
-pub struct Named {
+pub(crate) struct Named {
     /// Its key.
     pub role: &'static str,
     /// As it was written.
@@ -36,7 +36,7 @@ pub struct Named {
 }
 
 /// The systems that a point's protocol names.
-pub fn of(point: &Point) -> Vec<Named> {
+pub(crate) fn of(point: &Point) -> Vec<Named> {
     let cluster = Cluster { n: point.simulation.setup().nodes };
     let resolved = point.resolved();
     let named = |role: &'static str| {
@@ -132,7 +132,7 @@ fn described(named: &[Named]) -> Vec<(String, String, Vec<Finding>)> {
 }
 
 /// What was found, a line each.
-pub fn lines(named: &[Named]) -> Vec<String> {
+pub(crate) fn lines(named: &[Named]) -> Vec<String> {
     let mut lines = Vec::new();
     for (role, rule, findings) in described(named) {
         lines.push(format!("{role}: {rule}"));
@@ -145,7 +145,7 @@ pub fn lines(named: &[Named]) -> Vec<String> {
 }
 
 /// What was found, for programs.
-pub fn document(named: &[Named]) -> Json {
+pub(crate) fn document(named: &[Named]) -> Json {
     let of = |(role, rule, findings): (String, String, Vec<Finding>)| {
         let findings = findings.into_iter().map(|(what, found)| match found {
             Ok(found) => json!({ "what": what, "found": found }),
@@ -167,7 +167,7 @@ fn down_by_chance(point: &Point) -> Option<Ratio> {
 
 /// The rows of `quorums.csv`: for each point whose nodes go down by chance, the exact curve of each
 /// of its systems. Systems too large to be enumerated have none.
-pub fn rows(points: &[Point]) -> Vec<Vec<String>> {
+pub(crate) fn rows(points: &[Point]) -> Vec<Vec<String>> {
     // From one in a thousand to four in five, a quarter more each.
     let ladder = || std::iter::successors(Some(0.001), |down| Some(down * 1.25)).take(31);
     let mut known: BTreeMap<(String, u32), Option<Outages>> = BTreeMap::new();

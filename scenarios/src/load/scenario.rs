@@ -49,9 +49,10 @@ use listed::Listing;
 use points::{Grid, Points};
 use sections::{draws, per_year, protocol_axis, sweep, unknown_axes, unknown_keys};
 use spelling::Spelling;
+pub(crate) use text::known;
+pub use text::of_text;
 #[cfg(feature = "command-line")]
 pub(crate) use text::{as_if_in, unwritten};
-pub use text::{known, of_text};
 
 /// What the command line lays over the files.
 #[derive(Clone, Debug, Default)]
@@ -102,7 +103,7 @@ pub struct Scenario {
     #[cfg(feature = "charts")]
     pub charts: Vec<Chart>,
     /// How often each kind of fault happens in a year.
-    pub per_year: Vec<(FaultKind, f64)>,
+    pub(crate) per_year: Vec<(FaultKind, f64)>,
     /// The points that the axes span, without those that are excluded.
     pub points: Vec<Point>,
     /// The settings of each excluded point, by the paths of the axes.
@@ -184,19 +185,6 @@ pub(crate) fn probe(reference: &str, edits: &Edits, coloured: bool) -> Result<Sc
     Ok(all.swap_remove(0))
 }
 
-/// Reads the scenarios of a suite: a profile is laid over those that have it.
-///
-/// # Errors
-/// When a file cannot be read, with everything that is wrong in any of them, or when none of them
-/// has the profile.
-pub fn load_suite(
-    references: &[String],
-    overrides: &Overrides,
-    coloured: bool,
-) -> Result<(Vec<Scenario>, Sources), Error> {
-    open_suite(references, &overrides.into(), coloured)
-}
-
 pub(crate) fn open_suite(
     references: &[String],
     edits: &Edits,
@@ -241,7 +229,7 @@ impl Scenario {
 ///
 /// # Errors
 /// With everything that is wrong in any of them.
-pub fn restore(
+pub(crate) fn restore(
     recorded: &[Recorded],
     overrides: &Overrides,
     coloured: bool,
@@ -640,7 +628,7 @@ pub fn resolved_point(scenario: &Scenario, point: &Point, seed: u64, evaluated: 
 }
 
 /// A point as a scenario that expects nothing.
-pub fn alone(scenario: &Scenario, point: &Point, seeds: &str) -> Json {
+pub(crate) fn alone(scenario: &Scenario, point: &Point, seeds: &str) -> Json {
     let mut root = point.resolved();
     root["name"] = json!(scenario.name);
     if let Some(title) = &scenario.title {

@@ -24,7 +24,7 @@ use crate::load::need::{NEEDS, PACE_NEEDS};
 use crate::systems::server_file::ServerFile;
 
 /// The schema, in draft 7, which editors understand.
-pub fn of_scenarios(entries: &[Entry]) -> Json {
+pub(crate) fn of_scenarios(entries: &[Entry]) -> Json {
     let mut generator = SchemaSettings::draft07().into_generator();
     let mut definitions = Map::new();
     for entry in entries {

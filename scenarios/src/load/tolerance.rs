@@ -6,7 +6,7 @@ use sim_core::protocol::Contract;
 
 /// The largest numbers of faulty nodes under which a protocol keeps all its promises.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Tolerance {
+pub(crate) struct Tolerance {
     /// Byzantine nodes.
     pub byzantine: u32,
     /// Nodes that crash for good or stay cut off; `u32::MAX` for any number.
@@ -15,7 +15,7 @@ pub struct Tolerance {
 
 impl Tolerance {
     /// What a contract says, for safety and liveness together.
-    pub fn of(contract: &Contract) -> Self {
+    pub(crate) fn of(contract: &Contract) -> Self {
         let (safety, liveness) = (contract.safety, contract.liveness);
         Self {
             byzantine: safety.byzantine.min(liveness.byzantine),
@@ -25,7 +25,7 @@ impl Tolerance {
 
     /// Whether the protocol survives so many faults of its kind: Byzantine nodes where it is made for
     /// them, which are among the faulty ones, else crashed nodes.
-    pub const fn covers(self, faults: u32) -> bool {
+    pub(crate) const fn covers(self, faults: u32) -> bool {
         self.crashed >= faults && (self.byzantine == 0 || self.byzantine >= faults)
     }
 }

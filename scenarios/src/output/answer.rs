@@ -1,6 +1,6 @@
 //! The answer of a sweep in words. The terminal, JSON, the page, JUnit and GitHub all show these sentences.
 
-use records::aggregate::{Aggregate, Capacity};
+use records::aggregate::Capacity;
 use records::outage;
 use reports::stats::Observation;
 use serde_json::{Value as Json, json};
@@ -12,14 +12,14 @@ use super::{caveat, check};
 use crate::base::document::text_of;
 use crate::base::key;
 use crate::base::lists::distinct;
-pub use crate::base::numbers::capitalised;
+pub(crate) use crate::base::numbers::capitalised;
 use crate::base::numbers::{observed, short};
 use crate::base::registry::meaning;
 use crate::base::status::Status;
 use crate::base::terminal::plural;
 use crate::findings::caveat::Caveat;
 use crate::findings::estimate::Estimate;
-use crate::findings::evaluate::{Debt, Evaluation};
+use crate::findings::evaluate::Debt;
 use crate::findings::experience::Experience;
 use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved};
 use crate::findings::untested::Untested;
@@ -27,10 +27,8 @@ use crate::findings::{columns, yearly};
 use crate::load::dropped::{self, Dropped};
 use crate::load::expect::Stat;
 use crate::load::label::with_protocol;
-pub use crate::load::label::{label, protocol_name};
 use crate::load::question::plain_words;
 use crate::output::outcome::{Mark, sentence, template};
-use crate::runs::plan::Plan;
 
 /// The most items that a sentence names.
 const NAMED: usize = 4;
@@ -121,11 +119,6 @@ impl Summary {
         document["caveats"] = caveat::json(&self.caveats);
         document["dropped"] = json!(self.dropped);
     }
-}
-
-/// The answer of a sweep. The evaluations follow from the other arguments.
-pub fn of_sweep(plan: &Plan, aggregates: &[Aggregate], _: &[Vec<Evaluation>]) -> String {
-    Summary::of(&Findings::of(plan.whole(), aggregates)).answer()
 }
 
 /// The name, the mark and the sentence of a conclusion.
@@ -385,7 +378,7 @@ fn capacities(findings: &Findings<'_>) -> Option<String> {
 }
 
 /// A statistic over runs, behind the name of its metric.
-pub const fn statistic(stat: Stat) -> &'static str {
+pub(crate) const fn statistic(stat: Stat) -> &'static str {
     match stat {
         Stat::Mean => "mean",
         Stat::P50 => "median",

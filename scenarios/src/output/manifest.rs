@@ -24,7 +24,7 @@ use crate::runs::table::class_word;
 use crate::runs::precision::{Adaptive, Precision};
 
 /// One judged expectation.
-pub fn evaluation(evaluation: &Evaluation) -> Json {
+pub(crate) fn evaluation(evaluation: &Evaluation) -> Json {
     json!({
         "expected": evaluation.expectation.to_string(),
         "answer": evaluation.answer.word(),
@@ -38,7 +38,7 @@ fn cell(cell: &Cell) -> Json {
 
 /// What became of a sweep.
 #[derive(Clone, Copy)]
-pub struct Ending<'a> {
+pub(crate) struct Ending<'a> {
     /// What it was made from.
     pub recipe: &'a PlanFile,
     /// The share of it that was to be made, if not all.
@@ -67,12 +67,12 @@ impl<'a> Ending<'a> {
 }
 
 /// The manifest. All but `host` is a function of the plan and the runs.
-pub fn manifest(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
+pub(crate) fn manifest(plan: &Plan, ending: &Ending<'_>, jobs: usize) -> Json {
     json!(Manifest::of(plan, ending, jobs))
 }
 
 /// The same document, whose points are made one by one as it is written: there may be many.
-pub struct Manifest<'a> {
+pub(crate) struct Manifest<'a> {
     head: Json,
     plan: &'a Plan,
     aggregates: &'a [Aggregate],
@@ -133,7 +133,7 @@ fn expectations(findings: &Findings<'_>, scenario: usize) -> Vec<Expected> {
 
 impl<'a> Manifest<'a> {
     /// The manifest of a sweep.
-    pub fn of(plan: &'a Plan, ending: &Ending<'a>, jobs: usize) -> Self {
+    pub(crate) fn of(plan: &'a Plan, ending: &Ending<'a>, jobs: usize) -> Self {
         let is_evaluated = ending.code.is_some() && !ending.judgements.is_empty();
         let findings = is_evaluated.then(|| Findings::of(plan.whole(), ending.folds));
         Self::with(plan, ending, findings.as_ref(), jobs)

@@ -2,20 +2,20 @@
 
 pub(crate) mod estimate;
 pub(crate) mod dry_run;
-pub mod progress;
+pub(crate) mod progress;
 pub(crate) mod caveat;
 pub(crate) mod check;
 pub(crate) mod outcome;
 pub(crate) mod verdict;
 pub(crate) mod panels;
 mod stages;
-pub mod answer;
+pub(crate) mod answer;
 pub(crate) mod extra_runs;
 pub(crate) mod markdown;
-pub mod suite;
-pub mod manifest;
+pub(crate) mod suite;
+pub(crate) mod manifest;
 pub(crate) mod screen;
-pub mod summary;
+pub(crate) mod summary;
 pub(crate) mod effect;
 #[cfg(feature = "charts")]
 pub(crate) mod charts;
@@ -36,7 +36,7 @@ pub(crate) mod listed_chart;
 #[cfg(feature = "charts")]
 pub(crate) mod views;
 #[cfg(feature = "charts")]
-pub mod page;
+pub(crate) mod page;
 #[cfg(feature = "charts")]
 pub(crate) mod run_page;
 pub(crate) mod compare;

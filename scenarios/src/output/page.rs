@@ -23,7 +23,7 @@ use super::screen::{self, Block};
 use super::views::{Viewer, ordinary, row};
 
 /// The file in the folder of a sweep.
-pub const REPORT: &str = "report.html";
+pub(crate) const REPORT: &str = "report.html";
 
 /// Points at which an expectation does not hold that are stored of it.
 const MOST_CELLS: usize = 5;
@@ -88,22 +88,6 @@ struct Cell {
     answer: String,
     found: String,
     text: Option<String>,
-}
-
-/// Writes the page of a folder whose tables and charts are there; returns where it is.
-///
-/// # Errors
-/// When the folder is none of a sweep, or cannot be read or written to.
-pub fn write(
-    dir: &Path,
-    (recipe, plan): (&PlanFile, &Plan),
-    rendered: &reports::Rendered,
-) -> Result<PathBuf, Error> {
-    let runs = &Runs::read(&dir.join("runs.csv"))?;
-    let (report, viewer) = (Report { dir, plan, runs }, Viewer { dir, plan });
-    let (views, opening) =
-        viewer.views(&ordinary(plan, runs), || Opening::read(dir, plan, recipe))?;
-    report.write(&opening?, rendered, &views)
 }
 
 /// Writes charts and page side by side: the runs that the page shows take as long as the pictures.

@@ -43,7 +43,7 @@ struct Counts {
 }
 
 /// How far a sweep has come.
-pub struct Progress<'a> {
+pub(crate) struct Progress<'a> {
     terminal: &'a Terminal,
     bar: ProgressBar,
     counts: Arc<Counts>,
@@ -75,7 +75,7 @@ fn pace(rate: f64) -> String {
 
 impl<'a> Progress<'a> {
     /// The progress of a sweep of `total` runs.
-    pub fn new(total: u64, terminal: &'a Terminal) -> Self {
+    pub(crate) fn new(total: u64, terminal: &'a Terminal) -> Self {
         let bar = if terminal.is_quiet() {
             ProgressBar::hidden()
         } else {
@@ -118,7 +118,7 @@ impl<'a> Progress<'a> {
     }
 
     /// What any thread calls that has made a run.
-    pub fn ticker(&self) -> impl Fn() + Sync + use<> {
+    pub(crate) fn ticker(&self) -> impl Fn() + Sync + use<> {
         let counts = Arc::clone(&self.counts);
         move || _ = counts.made.fetch_add(1, Ordering::Relaxed)
     }
@@ -165,13 +165,13 @@ impl<'a> Progress<'a> {
     }
 
     /// The run that is taken next was made by an earlier sweep.
-    pub fn kept(&mut self) {
+    pub(crate) fn kept(&mut self) {
         self.kept += 1;
         self.counts.kept.fetch_add(1, Ordering::Relaxed);
     }
 
     /// A run was taken, in order. `failure` says what a failed run showed.
-    pub fn taken(&mut self, verdict: Verdict, failure: impl FnOnce() -> String) {
+    pub(crate) fn taken(&mut self, verdict: Verdict, failure: impl FnOnce() -> String) {
         self.taken += 1;
         match verdict {
             Verdict::Pass => self.passed += 1,
@@ -197,7 +197,7 @@ impl<'a> Progress<'a> {
     }
 
     /// Ends the display.
-    pub fn finish(&self) {
+    pub(crate) fn finish(&self) {
         self.bar.finish_and_clear();
         if self.told > 0 && self.failed > self.told {
             self.terminal.note(&format!("  … and {} more", self.failed - self.told));

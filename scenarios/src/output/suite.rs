@@ -1,8 +1,8 @@
 //! A scenario as a test suite: one case for each expectation at each point, with its file and line
 //! and the seeds that contradict it.
 
-pub mod github;
-pub mod junit;
+pub(crate) mod github;
+pub(crate) mod junit;
 
 use records::aggregate::Aggregate;
 use serde_json::{Value as Json, json};
@@ -27,7 +27,7 @@ use crate::runs::plan::Plan;
 
 /// A scenario that was tried.
 #[derive(Debug)]
-pub struct Suite {
+pub(crate) struct Suite {
     /// Its name.
     pub name: String,
     /// Where it was found: a path, or `catalog:NAME`.
@@ -55,7 +55,7 @@ pub struct Suite {
 /// One expectation at one point; a negative control, which one run anywhere satisfies, has one
 /// case for all points.
 #[derive(Debug)]
-pub struct Case {
+pub(crate) struct Case {
     /// What is expected.
     pub claim: String,
     /// The index of the point in its plan, and what people call it.
@@ -76,7 +76,7 @@ pub struct Case {
 
 /// Where an expectation was written.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Place {
+pub(crate) struct Place {
     /// The file, or `catalog:NAME`.
     pub file: String,
     /// The line, counted from 1.
@@ -241,7 +241,7 @@ pub(crate) fn answer(suites: &[Suite], wordings: &[Wording], planned: usize) -> 
 }
 
 /// What the runs of one scenario showed.
-pub struct Tried<'a> {
+pub(crate) struct Tried<'a> {
     /// The plan, of this scenario alone.
     pub plan: &'a Plan,
     /// Where its settings were written.
@@ -261,13 +261,13 @@ pub struct Tried<'a> {
 impl Suite {
     /// Its name among these suites: with its file if another has the same name, since a program that reads
     /// results may drop the second test of one name.
-    pub fn name_among(&self, suites: &[Self]) -> String {
+    pub(crate) fn name_among(&self, suites: &[Self]) -> String {
         let is_shared = suites.iter().filter(|other| other.name == self.name).count() > 1;
         if is_shared { format!("{} ({})", self.name, self.shown) } else { self.name.clone() }
     }
 
     /// The cases of a scenario; `repro` gives the command that shows a seed at a point.
-    pub fn of(tried: &Tried<'_>, repro: &dyn Fn(usize, u64) -> String) -> Self {
+    pub(crate) fn of(tried: &Tried<'_>, repro: &dyn Fn(usize, u64) -> String) -> Self {
         let scenario = &tried.plan.scenarios[0];
         let mut cases = Vec::new();
         for evaluation in tried.judgements {
@@ -349,7 +349,7 @@ impl Suite {
     }
 
     /// Whether the scenario passed, failed, or does not tell.
-    pub const fn answer(&self) -> Answer {
+    pub(crate) const fn answer(&self) -> Answer {
         match self.code {
             0 => Answer::Holds,
             5 | 20 => Answer::Open,
@@ -358,12 +358,12 @@ impl Suite {
     }
 
     /// The cases that did not come true.
-    pub fn failing(&self) -> impl Iterator<Item = &Case> {
+    pub(crate) fn failing(&self) -> impl Iterator<Item = &Case> {
         self.cases.iter().filter(|case| case.answer != Answer::Holds)
     }
 
     /// For programs.
-    pub fn json(&self) -> Json {
+    pub(crate) fn json(&self) -> Json {
         let case = |case: &Case| {
             json!({
                 "point_id": format!("p{}", case.point.0),

@@ -7,13 +7,12 @@ use reports::stats::is_share;
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::places::{Place, of_place};
 
+use super::check;
 use super::screen::table::shown;
-use super::{caveat, check};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::lists::distinct;
 use crate::base::numbers::{amount, observed};
 use crate::base::terminal::{SHOWN, fitted, painted, plural, wrapped};
-use crate::findings::caveat::of_settings;
 use crate::findings::estimate::approximate;
 use crate::findings::evaluate::{Answer, Evaluation};
 use crate::findings::sweep::Findings;
@@ -22,10 +21,10 @@ use crate::load::identity::identity;
 use crate::load::label::label;
 use crate::load::question::{asked, is_latency};
 use crate::load::scenario::Scenario;
-use crate::runs::plan::{Plan, Section};
+use crate::runs::plan::Section;
 
 /// How the runs went that were made twice.
-pub fn verified(verified: u64, made: u64, aggregates: &[Aggregate]) -> String {
+pub(crate) fn verified(verified: u64, made: u64, aggregates: &[Aggregate]) -> String {
     let unstable =
         aggregates.iter().map(|aggregate| aggregate.count(Verdict::Nondeterministic)).sum();
     let alike = match unstable {
@@ -33,16 +32,6 @@ pub fn verified(verified: u64, made: u64, aggregates: &[Aggregate]) -> String {
         count => format!("{count} differ"),
     };
     format!("verified {verified} of {made} runs: {alike}")
-}
-
-/// What the results must say of the points, each once.
-pub fn stamps(plan: &Plan) -> Vec<String> {
-    of_settings(&plan.points).iter().map(caveat::line).collect()
-}
-
-/// The tables of the points, one for each protocol: each in at most `width` columns.
-pub fn points(plan: &Plan, aggregates: &[Aggregate], width: usize) -> Vec<String> {
-    tables(&Findings::of(plan.whole(), aggregates), width)
 }
 
 pub(crate) fn tables(findings: &Findings<'_>, width: usize) -> Vec<String> {
@@ -196,13 +185,6 @@ fn reasons(aggregate: &Aggregate) -> String {
     }
     let words = aggregate.reasons.iter().map(|(reason, count)| format!("{count} {reason}"));
     crate::base::diagnostic::clean(&words.collect::<Vec<_>>().join(", "))
-}
-
-/// The expectations, each with the points where it does not hold.
-pub fn expectations(plan: &Plan, evaluations: &[Vec<Evaluation>]) -> Vec<String> {
-    listing(plan.whole(), evaluations, &|[scenario, index, cell]| {
-        evaluations[scenario][index].cells[cell].found.clone()
-    })
 }
 
 /// The same with values in their units.

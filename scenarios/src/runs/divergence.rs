@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use sim_core::trace::{Step, Trace};
 
 /// The first event in which two runs differ; `None` if they went alike. Event 0 is the beginning.
-pub fn first(one: &Trace, other: &Trace) -> Option<u64> {
+pub(crate) fn first(one: &Trace, other: &Trace) -> Option<u64> {
     // Most runs that are compared are equal, which takes no search for the steps of each event.
     if one.links == other.links && one.steps == other.steps {
         return None;
@@ -20,14 +20,14 @@ pub fn first(one: &Trace, other: &Trace) -> Option<u64> {
 }
 
 /// The steps of an event.
-pub fn steps_of(trace: &Trace, event: u64) -> &[Step] {
+pub(crate) fn steps_of(trace: &Trace, event: u64) -> &[Step] {
     let start = trace.steps.partition_point(|step| step.event < event);
     let end = trace.steps.partition_point(|step| step.event <= event);
     &trace.steps[start..end]
 }
 
 /// An event in one sentence; of its steps, only the one at this place.
-pub fn sentence(trace: &Trace, event: u64, place: usize) -> String {
+pub(crate) fn sentence(trace: &Trace, event: u64, place: usize) -> String {
     let Some(link) = trace.links.get(event as usize) else {
         return "nothing: the run had ended".to_owned();
     };
@@ -40,13 +40,17 @@ pub fn sentence(trace: &Trace, event: u64, place: usize) -> String {
 }
 
 /// The place of the first step in which the runs differ within an event.
-pub fn first_step(one: &Trace, other: &Trace, event: u64) -> usize {
+pub(crate) fn first_step(one: &Trace, other: &Trace, event: u64) -> usize {
     let steps = steps_of(one, event).iter().zip(steps_of(other, event));
     steps.take_while(|(one, other)| one == other).count()
 }
 
 /// What is known of an event before anybody looks into it.
-pub fn brief(what: &str, node: Option<sim_core::id::NodeId>, at: sim_core::time::Time) -> String {
+pub(crate) fn brief(
+    what: &str,
+    node: Option<sim_core::id::NodeId>,
+    at: sim_core::time::Time,
+) -> String {
     let node = node.map_or_else(String::new, |node| format!(" at {node}"));
     format!("{what}{node} at {at} s")
 }

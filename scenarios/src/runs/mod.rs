@@ -1,16 +1,16 @@
 //! Plans, executes and stores runs.
 
-pub mod divergence;
-pub mod verify;
+pub(crate) mod divergence;
+pub(crate) mod verify;
 pub mod plan;
-pub mod table;
+pub(crate) mod table;
 pub mod codec;
 pub mod run_log;
-pub mod shard;
+pub(crate) mod shard;
 pub(crate) mod watch;
-pub mod sample;
-pub mod sweep;
-pub mod precision;
+pub(crate) mod sample;
+pub(crate) mod sweep;
+pub(crate) mod precision;
 pub mod results;
 #[cfg(feature = "command-line")]
 pub(crate) mod backlog;
@@ -36,8 +36,8 @@ pub mod run_file;
 #[cfg(feature = "command-line")]
 pub(crate) mod last_failure;
 #[cfg(feature = "command-line")]
-pub mod rerun;
+pub(crate) mod rerun;
 #[cfg(feature = "command-line")]
 pub(crate) mod decisions;
 #[cfg(feature = "command-line")]
-pub mod tables;
+pub(crate) mod tables;

@@ -208,13 +208,13 @@ impl Plan {
     }
 
     /// The cells of the parameters of a point, in their order.
-    pub fn parameter_cells(&self, point: usize) -> &[String] {
+    pub(crate) fn parameter_cells(&self, point: usize) -> &[String] {
         // Protocol and scenario stand before them; see `point_cells`.
         &self.cells[point][2..2 + self.parameters.len()]
     }
 
     /// The scenario of a point.
-    pub fn scenario_of(&self, point: usize) -> &Scenario {
+    pub(crate) fn scenario_of(&self, point: usize) -> &Scenario {
         let index = self.ranges.iter().position(|range| range.contains(&point));
         &self.scenarios[index.expect("every point belongs to a scenario")]
     }

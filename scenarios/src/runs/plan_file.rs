@@ -170,14 +170,14 @@ impl PlanFile {
     }
 
     /// Whether an earlier release planned the same under its own rules.
-    pub fn is_earlier_form_of(&self, today: &Self) -> bool {
+    pub(crate) fn is_earlier_form_of(&self, today: &Self) -> bool {
         let (rules, set): (Vec<_>, Vec<_>) =
             self.overrides.set.iter().cloned().partition(|set| pins_rules(set));
         !rules.is_empty() && self.digest_with(&set) == today.digest()
     }
 
     /// Takes in which builds made more of the runs.
-    pub fn add_engines(&mut self, engines: Vec<String>) {
+    pub(crate) fn add_engines(&mut self, engines: Vec<String>) {
         for engine in engines {
             push_new(&mut self.engines, engine);
         }
@@ -202,7 +202,7 @@ impl PlanFile {
     }
 
     /// The names of the scenarios in the folder, without endings.
-    pub fn stems(&self) -> Vec<String> {
+    pub(crate) fn stems(&self) -> Vec<String> {
         let mut stems: Vec<String> = Vec::new();
         for (index, scenario) in self.scenarios.iter().enumerate() {
             let slug = slug(&scenario.name);
@@ -257,7 +257,7 @@ impl PlanFile {
 ///
 /// # Errors
 /// When its manifest is of another form, or cannot be read.
-pub fn check(dir: &Path) -> Result<Vec<String>, Error> {
+pub(crate) fn check(dir: &Path) -> Result<Vec<String>, Error> {
     manifest(dir).map(|manifest| manifest.as_ref().map_or_else(Vec::new, engines))
 }
 

@@ -120,7 +120,7 @@ impl fmt::Display for Precision {
 }
 
 /// How a sweep stopped by itself.
-pub struct Adaptive {
+pub(crate) struct Adaptive {
     /// When it was to stop.
     pub until: Precision,
     /// Whether that is why it stopped.
@@ -133,7 +133,7 @@ pub struct Adaptive {
 
 impl Adaptive {
     /// What readers of its intervals must know.
-    pub const NOTE: &str = "stopping was adaptive, which these intervals allow for; others are slightly too \
+    pub(crate) const NOTE: &str = "stopping was adaptive, which these intervals allow for; others are slightly too \
                             narrow";
 }
 

@@ -21,7 +21,7 @@ use crate::runs::sample::{ChangedCell, Sample, changed_cells};
 use crate::runs::table::{run_row, runs_header};
 
 /// A run of a sweep, and what its row says.
-pub struct Recorded {
+pub(crate) struct Recorded {
     /// The scenario.
     pub scenario: Scenario,
     /// The point.
@@ -42,7 +42,7 @@ pub struct Recorded {
 ///
 /// # Errors
 /// When the folder is none of a finished sweep, or has no such run.
-pub fn find(folder: &Path, run: u64) -> Result<Recorded, Error> {
+pub(crate) fn find(folder: &Path, run: u64) -> Result<Recorded, Error> {
     let row = row(folder, run)?;
     let cell = |column: &str| row.get(column).cloned().unwrap_or_default();
     let (verdict, trace_hash) = (cell("verdict"), cell("trace_hash"));
@@ -67,7 +67,7 @@ pub fn find(folder: &Path, run: u64) -> Result<Recorded, Error> {
 ///
 /// # Errors
 /// That this build makes other runs, with the first that differs.
-pub fn check(folder: &Path, run: u64) -> Result<(), Error> {
+pub(crate) fn check(folder: &Path, run: u64) -> Result<(), Error> {
     let recipe = PlanFile::read(folder)?;
     let plan = recipe.plan_in(folder, None)?;
     let jobs = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
@@ -149,7 +149,7 @@ pub(crate) fn most_telling(
 }
 
 /// That `verb` was given the folder of a sweep and no run of it.
-pub fn which(verb: &str, folder: &Path) -> Error {
+pub(crate) fn which(verb: &str, folder: &Path) -> Error {
     let shown = folder.display();
     let message = format!("{shown} is the folder of a sweep; choose a run with --run or --only");
     Error::usage(message, format!("synod {verb} {shown} --run 0"))

@@ -17,7 +17,7 @@ use sim_core::digest::Digest;
 
 use crate::base::error::Error;
 use crate::base::pool::in_order;
-pub use crate::base::values::pretty;
+pub(crate) use crate::base::values::pretty;
 use crate::runs::plan::Plan;
 
 /// The name of this build, for people who ask what made a result: what `SYNOD_VERSION` was when it
@@ -28,13 +28,13 @@ pub const ENGINE: &str = match option_env!("SYNOD_VERSION") {
 };
 
 /// The form of a manifest and of the folder around it.
-pub const SCHEMA: &str = "synod.sweep/1";
+pub(crate) const SCHEMA: &str = "synod.sweep/1";
 
 /// Where results go by default.
 pub(crate) const RESULTS: &str = "results";
 
 /// The file that the folder of a sweep is known by.
-pub const MANIFEST: &str = "manifest.json";
+pub(crate) const MANIFEST: &str = "manifest.json";
 
 /// The digest of everything that is run, as eight hexadecimal digits.
 pub fn id(plan: &Plan) -> String {
@@ -64,7 +64,7 @@ pub fn id(plan: &Plan) -> String {
 
 /// The id of the newest folder of an experiment, and the one after it. Where a build made other runs of
 /// it than the one before, its folder stands beside the other's: `ID`, `ID-2`, `ID-3`.
-pub fn newest(out: &Path, name: &str, id: &str) -> [String; 2] {
+pub(crate) fn newest(out: &Path, name: &str, id: &str) -> [String; 2] {
     let mut ids = ids(out, name, id);
     let free = ids.pop().expect("the last has no folder");
     match ids.pop() {
@@ -83,7 +83,7 @@ pub(crate) fn ids(out: &Path, name: &str, id: &str) -> Vec<String> {
 }
 
 /// The folders of all sweeps of an experiment, in the order of their names.
-pub fn folders(out: &Path, name: &str) -> Vec<PathBuf> {
+pub(crate) fn folders(out: &Path, name: &str) -> Vec<PathBuf> {
     let entries = fs::read_dir(out.join(name)).into_iter().flatten().flatten();
     let mut folders: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
     folders.retain(|dir| !is_set_aside(dir));
@@ -133,7 +133,7 @@ fn canonical(value: &Json) -> String {
 }
 
 /// The name of the folder of these scenarios.
-pub fn folder_name(plan: &Plan) -> String {
+pub(crate) fn folder_name(plan: &Plan) -> String {
     let names: Vec<String> = plan.scenarios.iter().map(|scenario| slug(&scenario.name)).collect();
     let joined = names.join("_");
     match names.len() {
@@ -150,7 +150,7 @@ const LONGEST_NAME: usize = 64;
 
 /// A name as a folder may safely bear it: 1 to 64 letters, digits, `_`, `.` and `-`, without a dot
 /// at either end. Names that are taken get an underscore.
-pub fn slug(name: &str) -> String {
+pub(crate) fn slug(name: &str) -> String {
     let safe = |c: char| if c.is_ascii_alphanumeric() || "_.-".contains(c) { c } else { '-' };
     let slug: String = name.chars().take(LONGEST_NAME).map(safe).collect();
     match slug.trim_matches('.') {
@@ -213,7 +213,7 @@ impl Folder {
     ///
     /// # Errors
     /// When it is not there, or lies in no other folder.
-    pub fn existing(dir: &Path) -> Result<Self, Error> {
+    pub(crate) fn existing(dir: &Path) -> Result<Self, Error> {
         let dir = fs::canonicalize(dir).map_err(Error::io("find", dir))?;
         let step = |path: &Path| path.file_name().map(|name| name.to_string_lossy().into_owned());
         let whole = dir
@@ -308,7 +308,7 @@ impl Folder {
     ///
     /// # Errors
     /// When the folder does not take it.
-    pub fn write_manifest(&self, manifest: &impl Serialize) -> Result<(), Error> {
+    pub(crate) fn write_manifest(&self, manifest: &impl Serialize) -> Result<(), Error> {
         let mut whole = BufWriter::new(Whole::begin(&self.dir, MANIFEST)?);
         let written = serde_json::to_writer_pretty(&mut whole, manifest).map_err(io::Error::from);
         let whole = written.and_then(|()| whole.into_inner().map_err(|error| error.into_error()));
@@ -351,7 +351,7 @@ impl Folder {
     ///
     /// # Errors
     /// When the link cannot be made, or somebody's own file or folder has that name, which is left alone.
-    pub fn point_latest(&self) -> Result<(), Error> {
+    pub(crate) fn point_latest(&self) -> Result<(), Error> {
         let fresh = self.out.join(format!(".latest.{}.tmp", std::process::id()));
         let latest = self.out.join("latest");
         if fs::symlink_metadata(&latest).is_ok_and(|found| !found.is_symlink()) {
@@ -377,7 +377,7 @@ fn link(target: &Path, link: &Path) -> io::Result<()> {
 /// The folder of a sweep that is meant by a path: itself, the latest in a folder of results
 /// (`paper` is short for `paper/latest`), or one below `results` (`latest` for `results/latest`).
 /// The path as it is, if there is none of these.
-pub fn meant(path: &Path) -> PathBuf {
+pub(crate) fn meant(path: &Path) -> PathBuf {
     let is_sweep =
         |dir: &PathBuf| ["runs.csv", MANIFEST].iter().any(|file| dir.join(file).is_file());
     let places = [path.to_owned(), path.join("latest"), Path::new("results").join(path)];
@@ -406,7 +406,7 @@ impl Lock {
     }
 
     /// The same, for those who write parts of their own and no tables.
-    pub fn among_others() -> Self {
+    pub(crate) fn among_others() -> Self {
         Self { is_shared: true, ..Self::whole() }
     }
 
@@ -537,7 +537,7 @@ impl Lines {
 }
 
 /// A small table as bytes.
-pub fn bytes(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> Vec<u8> {
+pub(crate) fn bytes(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> Vec<u8> {
     lines([header.iter().map(|name| (*name).to_owned()).collect()].into_iter().chain(rows))
 }
 

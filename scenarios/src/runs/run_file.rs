@@ -36,7 +36,7 @@ use crate::runs::results::ENGINE;
 use crate::runs::table::{assumptions, class_word};
 
 /// The largest file that is written or read, in bytes: some ten million events.
-pub const LARGEST: u64 = 64 << 20;
+pub(crate) const LARGEST: u64 = 64 << 20;
 
 /// One run in a file.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -73,13 +73,13 @@ pub struct Head {
     /// What the schedule did.
     pub faults: Vec<StoredFault>,
     /// When the run ended, in nanoseconds.
-    pub ended_ns: u64,
+    pub(crate) ended_ns: u64,
     /// Events that were handled.
     pub events_count: u64,
     /// The fingerprint of the run, as 16 hexadecimal digits.
-    pub trace_hash: String,
+    pub(crate) trace_hash: String,
     /// The digest after the last event, as 16 hexadecimal digits; empty if the chain has no digests.
-    pub chain_hash: String,
+    pub(crate) chain_hash: String,
     /// The scenario: this point of it, with all defaults.
     pub text: String,
 }
@@ -92,7 +92,7 @@ pub struct StoredViolation {
     /// Safety or liveness.
     pub class: String,
     /// When it was seen, in nanoseconds.
-    pub at_ns: u64,
+    pub(crate) at_ns: u64,
     /// Whether assumptions were held or exceeded.
     pub assumptions: String,
     /// The events that contradict each other.
@@ -105,9 +105,9 @@ pub struct StoredFault {
     /// The entry of the scenario that it came from.
     pub fault: usize,
     /// When it struck, in nanoseconds.
-    pub at_ns: u64,
+    pub(crate) at_ns: u64,
     /// When it ended, if it did, in nanoseconds.
-    pub ended_ns: Option<u64>,
+    pub(crate) ended_ns: Option<u64>,
     /// What it did, with all targets resolved.
     pub label: String,
     /// How much it changed.
@@ -276,7 +276,10 @@ impl RunFile {
     ///
     /// # Errors
     /// When this build does not take the rest for a scenario of one point.
-    pub fn known_scenario(&self, path: &Path) -> Result<(Scenario, Point, Vec<String>), Error> {
+    pub(crate) fn known_scenario(
+        &self,
+        path: &Path,
+    ) -> Result<(Scenario, Point, Vec<String>), Error> {
         if let Ok((scenario, point)) = self.scenario(path) {
             return Ok((scenario, point, Vec::new()));
         }
@@ -340,7 +343,7 @@ impl RunFile {
 ///
 /// # Errors
 /// That no text makes the same experiment, which would be a mistake of this program.
-pub fn text_of(scenario: &Scenario, point: &Point, seed: u64) -> Result<String, Error> {
+pub(crate) fn text_of(scenario: &Scenario, point: &Point, seed: u64) -> Result<String, Error> {
     let resolved = point.resolved();
     let makes_it_again =
         |text: &String| one_point(text).is_ok_and(|(_, rebuilt)| rebuilt.resolved() == resolved);
@@ -357,7 +360,7 @@ pub fn text_of(scenario: &Scenario, point: &Point, seed: u64) -> Result<String, 
 ///
 /// # Errors
 /// What is wrong with it.
-pub fn one_point(text: &str) -> Result<(Scenario, Point), String> {
+pub(crate) fn one_point(text: &str) -> Result<(Scenario, Point), String> {
     let mut scenario = scenario::of_text("the trace", text)
         .map_err(|error| format!("its scenario is invalid:\n{error}"))?;
     match (scenario.points.pop(), scenario.points.len()) {

@@ -81,7 +81,7 @@ pub struct Line {
     /// The outcome, as [`crate::runs::codec`] writes it.
     pub outcome: String,
     /// Whether it stands in a part of the folder that the runs go to, or only elsewhere.
-    pub at_home: bool,
+    pub(crate) at_home: bool,
     /// The place of its part among those that are read.
     pub part: usize,
     /// What other parts tell of the same run in other words: another build may have written them.
@@ -239,7 +239,12 @@ fn parse(bytes: &[u8], series: &Series) -> Option<(u64, String)> {
 ///
 /// # Errors
 /// When the disk does not take it.
-pub fn compact(series: &Series, folder: &Path, stem: &str, sound: bool) -> Result<(), Error> {
+pub(crate) fn compact(
+    series: &Series,
+    folder: &Path,
+    stem: &str,
+    sound: bool,
+) -> Result<(), Error> {
     let paths = series.parts(folder, Some(stem))?;
     if paths.is_empty() || (paths.len() == 1 && sound) {
         return Ok(());

@@ -32,7 +32,7 @@ const MOST_EVENTS: u64 = 2_000_000;
 const MOST_ROWS: usize = 100_000;
 
 /// Runs that are to be made again.
-pub struct Sample<'a> {
+pub(crate) struct Sample<'a> {
     plan: &'a Plan,
     header: Vec<String>,
     chosen: BTreeMap<(Group, bool), Stored>,
@@ -81,7 +81,7 @@ impl<'a> Sample<'a> {
     ///
     /// # Errors
     /// When a part cannot be read, or not be understood.
-    pub fn of_parts(plan: &'a Plan, mut kept: Kept) -> Result<Self, Error> {
+    pub(crate) fn of_parts(plan: &'a Plan, mut kept: Kept) -> Result<Self, Error> {
         let mut sample = Self::new(plan, runs_header(plan));
         let parts = kept.count();
         while let Some(line) = kept.next_before(plan.runs())? {
@@ -99,7 +99,7 @@ impl<'a> Sample<'a> {
     ///
     /// # Errors
     /// When it cannot be read.
-    pub fn of_table(plan: &'a Plan, table: &Path, asked: u64) -> Result<Self, Error> {
+    pub(crate) fn of_table(plan: &'a Plan, table: &Path, asked: u64) -> Result<Self, Error> {
         let mut sample = Self::new(plan, runs_header(plan));
         let refused = |error| Error::from(reports::Error::of_csv(table, error));
         let opened = reports::row::open_table(table);
@@ -171,7 +171,7 @@ impl<'a> Sample<'a> {
     ///
     /// # Errors
     /// That one goes another way: the first of them. When it was stopped, or there are no threads.
-    pub fn check(
+    pub(crate) fn check(
         self,
         engines: &[String],
         jobs: usize,
@@ -268,7 +268,7 @@ fn is_same(was: &str, is: &str) -> bool {
 ///
 /// # Errors
 /// When this build does not understand it, or parts tell different things of one run.
-pub fn outcome(plan: &Plan, line: &Line, kept: &Kept) -> Result<Outcome, Error> {
+pub(crate) fn outcome(plan: &Plan, line: &Line, kept: &Kept) -> Result<Outcome, Error> {
     outcome_in(plan, line, &kept.paths())
 }
 

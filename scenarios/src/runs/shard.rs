@@ -8,7 +8,7 @@ use std::str::FromStr;
 
 /// Shard `index` of `count`: every `count`th run from that one on, up to the `end` if there is one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Shard {
+pub(crate) struct Shard {
     index: u64,
     count: u64,
     end: Option<u64>,
@@ -19,26 +19,26 @@ const MOST_SHARDS: u64 = 10_000;
 
 impl Shard {
     /// All runs.
-    pub const WHOLE: Self = Self { index: 0, count: 1, end: None };
+    pub(crate) const WHOLE: Self = Self { index: 0, count: 1, end: None };
 
     /// Whether its runs are named by their numbers.
-    pub const fn is_range(self) -> bool {
+    pub(crate) const fn is_range(self) -> bool {
         self.end.is_some()
     }
 
     /// How many of `total` runs are in it.
-    pub fn runs(self, total: u64) -> u64 {
+    pub(crate) fn runs(self, total: u64) -> u64 {
         let end = self.end.map_or(total, |end| end.min(total));
         end.saturating_sub(self.index).div_ceil(self.count)
     }
 
     /// Its run at `place`, counted from 0.
-    pub const fn run(self, place: u64) -> u64 {
+    pub(crate) const fn run(self, place: u64) -> u64 {
         place * self.count + self.index
     }
 
     /// Where a run is in it, if it is in it.
-    pub fn place(self, run: u64) -> Option<u64> {
+    pub(crate) fn place(self, run: u64) -> Option<u64> {
         let after = run.checked_sub(self.index).filter(|_| self.end.is_none_or(|end| run < end))?;
         after.is_multiple_of(self.count).then_some(after / self.count)
     }
@@ -47,7 +47,7 @@ impl Shard {
     ///
     /// # Errors
     /// What is wrong with the text.
-    pub fn range(text: &str) -> Result<Self, String> {
+    pub(crate) fn range(text: &str) -> Result<Self, String> {
         let ends = text.split_once("..").and_then(|(from, to)| {
             Some((from.trim().parse::<u64>().ok()?, to.trim().parse::<u64>().ok()?))
         });
@@ -59,12 +59,12 @@ impl Shard {
     }
 
     /// The option that chooses it.
-    pub fn flag(self) -> String {
+    pub(crate) fn flag(self) -> String {
         format!("{} {self}", if self.end.is_some() { "--runs" } else { "--shard" })
     }
 
     /// The name that its files bear.
-    pub fn stem(self) -> String {
+    pub(crate) fn stem(self) -> String {
         match self.end {
             Some(end) => format!("runs-{}-to-{end}", self.index),
             None => format!("shard-{}-of-{}", self.index, self.count),

@@ -24,7 +24,7 @@ pub(crate) use super::watch::watched;
 pub(crate) use blocks::sweep_with;
 
 /// One run, made just now or before.
-pub struct RunResult {
+pub(crate) struct RunResult {
     /// Its number.
     pub run: u64,
     /// The index of its point.
@@ -39,7 +39,7 @@ pub struct RunResult {
 
 /// Where a run comes from.
 #[derive(Clone, Copy, PartialEq, Debug)]
-pub enum Origin {
+pub(crate) enum Origin {
     /// It was made just now.
     Fresh {
         /// How long it took the machine with its repeats, in milliseconds.
@@ -55,7 +55,7 @@ pub enum Origin {
 }
 
 /// What is to be made, and how.
-pub struct Work<'a> {
+pub(crate) struct Work<'a> {
     /// The plan.
     pub plan: &'a Plan,
     /// The share of it.
@@ -69,7 +69,7 @@ pub struct Work<'a> {
 }
 
 /// What takes runs, in blocks: it is told how far the kept ones have been read.
-pub type Take<'a> = &'a mut dyn FnMut(Vec<RunResult>, &Kept) -> Result<(), Error>;
+pub(crate) type Take<'a> = &'a mut dyn FnMut(Vec<RunResult>, &Kept) -> Result<(), Error>;
 
 /// Makes those runs of the shard that are not kept and hands all of them to `take`, in order and
 /// in blocks that last about a second at most. `places` are counted within the shard. Returns how
@@ -78,7 +78,8 @@ pub type Take<'a> = &'a mut dyn FnMut(Vec<RunResult>, &Kept) -> Result<(), Error
 ///
 /// # Errors
 /// When a part cannot be read, or what `take` returned; nothing more is run then.
-pub fn sweep(
+#[cfg(test)]
+pub(crate) fn sweep(
     work: &Work<'_>,
     places: Range<u64>,
     kept: &mut Kept,
@@ -98,21 +99,6 @@ fn sweep_showing(
         take(block.into_iter().filter_map(Option::take).collect(), kept)
     };
     sweep_with(work, places, kept, &Some, &mut owned)
-}
-
-/// Makes all runs of a plan and hands each to `take`, in order; nothing is kept. Returns how many
-/// were taken: fewer than planned if the work was stopped.
-///
-/// # Errors
-/// What `take` returned; nothing more is run then.
-pub fn run_in_memory(
-    plan: &Plan,
-    jobs: usize,
-    stopped: &AtomicBool,
-    take: &mut dyn FnMut(RunResult) -> Result<(), Error>,
-) -> Result<u64, Error> {
-    let work = Work { plan, shard: Shard::WHOLE, jobs, stopped, made: &|| {} };
-    run_in_memory_showing((&work, &|_| {}), take)
 }
 
 /// The same, with a status that is told of the runs under way.

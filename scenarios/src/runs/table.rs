@@ -19,7 +19,7 @@ use crate::load::point::Point;
 use crate::runs::plan::Plan;
 
 /// The header of `runs.csv`.
-pub fn runs_header(plan: &Plan) -> Vec<String> {
+pub(crate) fn runs_header(plan: &Plan) -> Vec<String> {
     let mut header: Vec<String> = IDENTITY.map(String::from).into();
     header.extend(plan.parameters.iter().map(|parameter| parameter.column.clone()));
     header.extend(["n", "f"].into_iter().chain(VERDICT).map(String::from));
@@ -42,7 +42,7 @@ fn witness_column(kind: FaultKind) -> String {
 }
 
 /// The row of one run.
-pub fn run_row(run: u64, at: usize, plan: &Plan, outcome: &Outcome) -> Vec<String> {
+pub(crate) fn run_row(run: u64, at: usize, plan: &Plan, outcome: &Outcome) -> Vec<String> {
     let (point, shared) = (&plan.points[at], &plan.cells[at]);
     let mut row = vec![run.to_string(), format!("p{at}"), outcome.seed.to_string()];
     row.extend(shared.iter().cloned());
@@ -71,7 +71,7 @@ pub fn run_row(run: u64, at: usize, plan: &Plan, outcome: &Outcome) -> Vec<Strin
 }
 
 /// The rows of a run in `series.csv`: the points of its curves.
-pub fn series_rows(
+pub(crate) fn series_rows(
     run: u64,
     at: usize,
     plan: &Plan,
@@ -103,11 +103,11 @@ fn options(simulation: &dyn Simulation) -> Vec<String> {
 }
 
 /// The header of `failures.csv`.
-pub const FAILURES_HEADER: [&str; 6] =
+pub(crate) const FAILURES_HEADER: [&str; 6] =
     ["run_id", "property", "class", "at_ms", "assumptions", "witness"];
 
 /// The rows of a run in `failures.csv`: each promise that broke, or the panic.
-pub fn failure_rows(run: u64, outcome: &Outcome) -> Vec<[String; 6]> {
+pub(crate) fn failure_rows(run: u64, outcome: &Outcome) -> Vec<[String; 6]> {
     let row = |property: &str, class: &str, at: f64, held: bool, witness: &str| {
         [
             run.to_string(),
@@ -131,7 +131,7 @@ pub fn failure_rows(run: u64, outcome: &Outcome) -> Vec<[String; 6]> {
 }
 
 /// Safety or liveness, as tables write it.
-pub const fn class_word(class: sim_core::checker::Class) -> &'static str {
+pub(crate) const fn class_word(class: sim_core::checker::Class) -> &'static str {
     match class {
         sim_core::checker::Class::Safety => "safety",
         sim_core::checker::Class::Liveness => "liveness",
@@ -139,7 +139,7 @@ pub const fn class_word(class: sim_core::checker::Class) -> &'static str {
 }
 
 /// Whether the assumptions held, as tables write it.
-pub const fn assumptions(held: bool) -> &'static str {
+pub(crate) const fn assumptions(held: bool) -> &'static str {
     if held { "held" } else { "exceeded" }
 }
 

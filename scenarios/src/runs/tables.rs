@@ -23,7 +23,7 @@ use crate::team::names::Names;
 const MOST_LOADS: usize = 100;
 
 /// The tables that grow with the runs, and the folder for the others.
-pub struct Tables<'a> {
+pub(crate) struct Tables<'a> {
     folder: &'a Folder,
     /// `plan.csv`, `runs.csv`, `failures.csv`, and `series.csv` if there are curves.
     grown: Vec<Lines>,
@@ -83,7 +83,7 @@ impl<'a> Tables<'a> {
     ///
     /// # Errors
     /// When the folder does not take them.
-    pub fn begin(plan: &Plan, folder: &'a Folder) -> Result<Self, Error> {
+    pub(crate) fn begin(plan: &Plan, folder: &'a Folder) -> Result<Self, Error> {
         let mut header = owned(&["run_id", "point_id", "seed"]);
         header.extend(plan.parameters.iter().map(|parameter| parameter.column.clone()));
         let mut grown = vec![
@@ -126,7 +126,7 @@ impl<'a> Tables<'a> {
     ///
     /// # Errors
     /// When the disk does not take it.
-    pub fn add(&mut self, plan: &Plan, made: &RunResult) -> Result<(), Error> {
+    pub(crate) fn add(&mut self, plan: &Plan, made: &RunResult) -> Result<(), Error> {
         self.append(&Rows::of(plan, made))
     }
 
@@ -151,7 +151,7 @@ impl<'a> Tables<'a> {
     ///
     /// # Errors
     /// When the disk does not take them.
-    pub fn finish(self, folds: &[Aggregate]) -> Result<(), Error> {
+    pub(crate) fn finish(self, folds: &[Aggregate]) -> Result<(), Error> {
         let Self { folder, mut grown, decisions, loads, hosts } = self;
         if !loads.is_empty() {
             let rows = loads

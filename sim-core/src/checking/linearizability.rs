@@ -14,6 +14,8 @@ mod specification;
 mod zones;
 
 #[cfg(test)]
+mod collections;
+#[cfg(test)]
 mod tests;
 
 use std::fmt::Debug;
@@ -24,8 +26,8 @@ use crate::values::time::Time;
 
 pub use numbered::{Effect, Numbered};
 pub use specification::{
-    Access, ByKey, CasOp, CasRegister, CasResult, KeyValue, Lock, LockOp, Queue, QueueOp,
-    QueueResult, Register, RegisterOp, RegisterResult, SequentialSpec, Set, SetOp,
+    Access, ByKey, CasOp, CasRegister, CasResult, KeyValue, Register, RegisterOp, RegisterResult,
+    SequentialSpec,
 };
 
 /// One operation of a history, with its invocation time and outcome.

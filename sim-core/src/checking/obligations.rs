@@ -39,7 +39,7 @@ impl End {
 
 /// What the kernel knows of the requests of clients.
 #[derive(Clone, Debug, Default)]
-pub struct Answers {
+pub(crate) struct Answers {
     /// Requests that were answered.
     pub fulfilled: u64,
     /// Requests that wait and are not due yet.

@@ -1,7 +1,7 @@
 //! The adversary: attack strategies of Byzantine nodes, which collude.
 //!
 //! A corrupted node still runs the honest protocol; the adversary intercepts and changes its
-//! outgoing messages. Strategies are generic: a protocol adds only [`Message::forge`], which
+//! outgoing messages. Strategies are generic: a protocol adds only [`Message::forge`](crate::message::Message::forge), which
 //! returns a well-formed false message. So there are N protocols and M strategies, not N × M
 //! attacks. Messages of a node to itself are never changed.
 
@@ -10,9 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::environment::target::Targets;
 use crate::interface::erased::{ErasedMessages, MessageId};
-use crate::interface::message::{Forger, Lie, Message, ProofAttack};
-use crate::interface::protocol::Protocol;
-use crate::interface::stores::MessageStore;
+use crate::interface::message::{Forger, Lie, ProofAttack};
 use crate::values::digest::Digest;
 use crate::values::id::{Cluster, NodeId, NodeSet};
 use crate::values::notation::vocabulary;
@@ -62,7 +60,7 @@ vocabulary! {
         /// Twins with a partition: nodes connected to one instance exchange no messages with those
         /// connected to the other.
         Split "split" "twins, with a partition between the nodes of the two instances";
-        /// Runs the protocol's own hostile program, if it has one: [`Protocol::on_corrupted`].
+        /// Runs the protocol's own hostile program, if it has one: `Protocol::on_corrupted`.
         Program "program" "runs the protocol's own hostile program, if it has one";
     }
 }
@@ -166,7 +164,7 @@ impl AdversarySpec {
 
 /// The adversary's view when a corrupted node sends a message.
 #[derive(Debug)]
-pub struct AdversaryView<'a> {
+pub(crate) struct AdversaryView<'a> {
     /// The time.
     pub now: Time,
     /// The cluster.
@@ -175,72 +173,6 @@ pub struct AdversaryView<'a> {
     pub mouths: &'a NodeSet,
     /// The longest timer that any node has set so far.
     pub longest_timer: Duration,
-}
-
-/// A message that is sent instead of the original one.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct TamperedMessage<M> {
-    /// The claimed sender.
-    pub from: NodeId,
-    /// The message.
-    pub message: M,
-    /// Delay before it is sent.
-    pub after: Duration,
-}
-
-/// The adversary: controls the outgoing messages of all corrupted nodes of a run.
-pub trait Adversary<P: Protocol>: Send {
-    /// Corrupts a node; `against` are the nodes that its attack treats differently.
-    fn take(&mut self, mouth: NodeId, conduct: &AttackSpec, against: NodeSet);
-
-    /// Pushes the messages to send instead of `message` from a corrupted node to `to`. Returns
-    /// whether they differ from sending `message` at once.
-    fn tamper(
-        &mut self,
-        view: &AdversaryView<'_>,
-        mouth: NodeId,
-        to: NodeId,
-        message: P::Message,
-        out: &mut Vec<TamperedMessage<P::Message>>,
-    ) -> bool;
-}
-
-/// The default adversary, with strategies for any protocol.
-pub struct Generic<M> {
-    attacks: Attacks,
-    messages: MessageStore<M>,
-}
-
-impl<M: Message> Generic<M> {
-    /// Returns an adversary without corrupted nodes.
-    pub const fn new(key: Key) -> Self {
-        Self { attacks: Attacks::new(key, M::KINDS), messages: MessageStore::new() }
-    }
-}
-
-impl<P: Protocol> Adversary<P> for Generic<P::Message> {
-    fn take(&mut self, node: NodeId, conduct: &AttackSpec, against: NodeSet) {
-        self.attacks.take(node, conduct, against, &mut self.messages);
-    }
-
-    fn tamper(
-        &mut self,
-        view: &AdversaryView<'_>,
-        mouth: NodeId,
-        to: NodeId,
-        message: P::Message,
-        out: &mut Vec<TamperedMessage<P::Message>>,
-    ) -> bool {
-        let message = self.messages.put(message);
-        let mut sent = Vec::new();
-        let tampers = self.attacks.tamper(view, mouth, to, message, &mut self.messages, &mut sent);
-        out.extend(sent.into_iter().map(|Sent { from, message, after }| TamperedMessage {
-            from,
-            message: self.messages.take(message),
-            after,
-        }));
-        tampers
-    }
 }
 
 /// A message that a corrupt node sends in the place of one that it was about to.

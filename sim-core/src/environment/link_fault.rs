@@ -72,7 +72,7 @@ pub enum LinkFault {
 }
 
 /// Maximum number of copies of one message: all of them are in flight at once.
-pub const MAX_COPIES: u32 = 10_000;
+pub(crate) const MAX_COPIES: u32 = 10_000;
 
 /// The copies that duplication makes unless it says otherwise.
 pub(crate) const fn one() -> u32 {

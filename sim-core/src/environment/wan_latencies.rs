@@ -31,7 +31,7 @@ impl Table {
 }
 
 /// Returns the table of this name.
-pub fn table(name: &str) -> Option<&'static Table> {
+pub(crate) fn table(name: &str) -> Option<&'static Table> {
     TABLES.iter().find(|table| table.name == name)
 }
 

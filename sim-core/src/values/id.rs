@@ -1,6 +1,6 @@
 //! Identifiers of nodes, instances, clients and operations, and sets of nodes.
 //!
-//! Identity and instance are two things: state, disk and timers belong to an [`InstanceId`];
+//! Identity and instance are two things: state, disk and timers belong to an `InstanceId`;
 //! [`NodeId`] is the identity under which an instance speaks. Usually there is one of each; a twin
 //! is a second instance under one identity.
 
@@ -13,7 +13,7 @@ pub struct NodeId(pub u32);
 
 /// A running instance of a node, with its own state, disk, timers and inbox.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
-pub struct InstanceId(pub u32);
+pub(crate) struct InstanceId(pub u32);
 
 /// A client of the application, `0..clients`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -42,7 +42,7 @@ impl NodeId {
 impl InstanceId {
     /// Returns the index of the instance in the world's table.
     #[inline]
-    pub const fn index(self) -> usize {
+    pub(crate) const fn index(self) -> usize {
         self.0 as usize
     }
 }

@@ -49,7 +49,7 @@ impl Model {
 
 /// What a model predicts, from many trials.
 #[derive(Clone, PartialEq, Debug)]
-pub struct Prediction {
+pub(crate) struct Prediction {
     /// How long after its write a read has to begin to see it, in ms and in order; below zero where
     /// it would have seen it before.
     needed_ms: Vec<f64>,
@@ -60,7 +60,7 @@ pub struct Prediction {
 
 impl Prediction {
     /// Makes so many trials, at least one.
-    pub fn new(model: &Model, trials: u32, draw: &mut Draw) -> Self {
+    pub(crate) fn new(model: &Model, trials: u32, draw: &mut Draw) -> Self {
         let Model { copies, read_quorum, write_quorum, .. } = *model;
         let trials = trials.max(1) as usize;
         let empty = || Vec::with_capacity(trials);
@@ -94,28 +94,32 @@ impl Prediction {
 
     /// The share of the reads, begun so many milliseconds after the write was acknowledged, that see
     /// it; 0 to 1.
-    pub fn fresh_share(&self, since_ms: f64) -> f64 {
+    pub(crate) fn fresh_share(&self, since_ms: f64) -> f64 {
         let fresh = self.needed_ms.partition_point(|needed| *needed <= since_ms);
         fresh as f64 / self.needed_ms.len() as f64
     }
 
     /// How many milliseconds after the acknowledgement this share of the reads, 0 to 1, sees the write.
-    pub fn visible_after_ms(&self, share: f64) -> f64 {
+    #[cfg(test)]
+    pub(crate) fn visible_after_ms(&self, share: f64) -> f64 {
         at(&self.needed_ms, share).max(0.0)
     }
 
     /// How long this share of the reads, 0 to 1, takes at most, in ms.
-    pub fn read_ms(&self, share: f64) -> f64 {
+    #[cfg(test)]
+    pub(crate) fn read_ms(&self, share: f64) -> f64 {
         at(&self.read_ms, share)
     }
 
     /// How long this share of the writes, 0 to 1, takes at most, in ms.
-    pub fn write_ms(&self, share: f64) -> f64 {
+    #[cfg(test)]
+    pub(crate) fn write_ms(&self, share: f64) -> f64 {
         at(&self.write_ms, share)
     }
 }
 
 /// The smallest value that this share of the sorted sample does not exceed.
+#[cfg(test)]
 fn at(sorted: &[f64], share: f64) -> f64 {
     let rank = (share * sorted.len() as f64).ceil() as usize;
     sorted[rank.clamp(1, sorted.len()) - 1]

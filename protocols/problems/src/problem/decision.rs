@@ -22,7 +22,7 @@ mod record;
 pub use agents::{Agent, Case, Truth};
 pub use answers::{AnswerTable, Answers, THEN, folded};
 pub use behavior::AgentBehavior;
-pub use calls::{call_of_round_at, time_of_round, time_of_round_at};
+pub use calls::call_of_round_at;
 pub use commander::COMMANDER;
 pub use deviants::Deviants;
 pub use gauge::OPTION_INDEX;

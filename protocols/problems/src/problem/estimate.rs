@@ -37,7 +37,7 @@ pub const TERMINATION: &str = "termination";
 
 /// The largest number, either way: sums of as many as there are agents stay far from the ends of
 /// the arithmetic.
-pub const VALUE_MAX: i64 = 1 << 40;
+pub(crate) const VALUE_MAX: i64 = 1 << 40;
 
 /// The request: the agent at this node thinks of a number, and wants to know where all end.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]

@@ -26,7 +26,8 @@ use sim_core::time::Duration;
 use sim_core::workload::Workload;
 
 pub use self::gauge::{DOWNTIME, OF_STAGES};
-pub use self::plan::{MOST_STAGES, Plan, Stage};
+pub(crate) use self::plan::MOST_STAGES;
+pub use self::plan::{Plan, Stage};
 use super::properties::liveness;
 
 /// Every job ends, with a result or with a failure.

@@ -153,7 +153,7 @@ pub enum Indication {
         /// The version that was made.
         version: Option<u64>,
     },
-    /// To nobody: this node keeps its share of so many copies of every key; see [`homes`].
+    /// To nobody: this node keeps its share of so many copies of every key; see `homes`.
     Serves {
         /// How many nodes keep each key.
         copies: u32,
@@ -241,7 +241,11 @@ pub const fn number(version: u64) -> u64 {
 }
 
 /// The nodes that keep a key: so many consecutive ones, in order of preference.
-pub fn homes(cluster: Cluster, copies: u32, key: u32) -> impl Iterator<Item = NodeId> + Clone {
+pub(crate) fn homes(
+    cluster: Cluster,
+    copies: u32,
+    key: u32,
+) -> impl Iterator<Item = NodeId> + Clone {
     let Cluster { n } = cluster;
     (0..copies.min(n)).map(move |place| NodeId((key % n + place) % n))
 }

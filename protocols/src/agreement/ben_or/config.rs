@@ -87,7 +87,7 @@ impl Config {
     }
 
     /// The most faulty nodes that the protocol can be made for.
-    pub const fn survivable(&self, cluster: Cluster) -> u32 {
+    pub(crate) const fn survivable(&self, cluster: Cluster) -> u32 {
         cluster.n.saturating_sub(1) / self.share()
     }
 

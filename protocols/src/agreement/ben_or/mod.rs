@@ -31,7 +31,8 @@ mod tests;
 
 pub use config::{Coin, Config, Faults, Thresholds};
 pub use message::{Message, Record};
-pub use monitor::{DECISION_CARRIES_OVER, Invariants, ONE_WORD, PROPOSAL_AGREEMENT};
+pub use monitor::Invariants;
+pub(crate) use monitor::{DECISION_CARRIES_OVER, ONE_WORD, PROPOSAL_AGREEMENT};
 
 use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;

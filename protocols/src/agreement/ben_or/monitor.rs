@@ -12,12 +12,12 @@ use super::round::Heard;
 use crate::problem::decision::Choice;
 
 /// A correct node says one thing in each phase of a round, in all its lives.
-pub const ONE_WORD: &str = "one_word";
+pub(crate) const ONE_WORD: &str = "one_word";
 /// No two correct nodes propose different choices in one round.
-pub const PROPOSAL_AGREEMENT: &str = "proposal_agreement";
+pub(crate) const PROPOSAL_AGREEMENT: &str = "proposal_agreement";
 /// After a correct node decided in a round, all correct nodes go into the later ones with what it
 /// decided.
-pub const DECISION_CARRIES_OVER: &str = "decision_carries_over";
+pub(crate) const DECISION_CARRIES_OVER: &str = "decision_carries_over";
 
 /// The white-box checker of Ben-Or's protocols. It believes what a node heard itself say: that is
 /// durable, and the others may have heard it too.

@@ -33,7 +33,8 @@ mod tests;
 pub use config::{Config, Method, Refinement};
 pub use message::{Message, Record};
 pub use minutes::{AgreementStatus, Minutes, Round};
-pub use monitor::{FAITHFUL_RECORD, Invariants, ONE_RECORD};
+pub use monitor::Invariants;
+pub(crate) use monitor::ONE_RECORD;
 
 use std::sync::Arc;
 

@@ -9,9 +9,9 @@ use sim_core::id::{Cluster, Incarnation, NodeId};
 use super::{AgreementStatus, Config, ConsensusBuilder, Ending, Minutes, Round};
 
 /// All agents that ended with a record hold the same.
-pub const ONE_RECORD: &str = "one_record";
+pub(crate) const ONE_RECORD: &str = "one_record";
 /// A record has an outcome, and every round in it says what its ballots come to.
-pub const FAITHFUL_RECORD: &str = "faithful_record";
+pub(crate) const FAITHFUL_RECORD: &str = "faithful_record";
 
 /// The checker.
 #[derive(Clone, Debug)]

@@ -10,7 +10,7 @@ use sim_core::time::Duration;
 use crate::agreement::generals::round_errors;
 
 /// The most messages of a run: every one is a branch of some general's tree.
-pub const MESSAGES_MAX: u64 = 1_000_000;
+pub(crate) const MESSAGES_MAX: u64 = 1_000_000;
 
 /// Which generals give orders.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -88,7 +88,7 @@ impl Config {
     /// Lemma 1 of the paper: a loyal commander is obeyed by OM(m) among t traitors if n > 2t + m.
     /// If the commander is a traitor and t ≤ m, there is one traitor fewer among the commanders of
     /// the next level, which are n − 1 and use OM(m−1); so they need no more than the same.
-    pub fn traitors_survived(&self, cluster: Cluster) -> u32 {
+    pub(crate) fn traitors_survived(&self, cluster: Cluster) -> u32 {
         let depth = self.depth(cluster);
         depth.min((cluster.n - 1).saturating_sub(depth) / 2)
     }

@@ -26,9 +26,10 @@ mod mutants;
 #[cfg(test)]
 mod tests;
 
-pub use config::{Config, Form, MESSAGES_MAX, messages};
+pub use config::{Config, Form, messages};
 pub use message::{Message, Path};
-pub use monitor::{FAITHFUL_RELAYS, Invariants, WELL_FORMED_PATHS};
+pub(crate) use monitor::FAITHFUL_RELAYS;
+pub use monitor::Invariants;
 
 use sim_core::digest::Digest;
 use sim_core::extras::Extras;

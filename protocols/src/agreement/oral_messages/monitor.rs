@@ -14,9 +14,9 @@ use crate::problem::decision::Choice;
 
 /// Every path that is kept begins with a commander, goes through nobody twice, ends elsewhere, and
 /// is no longer than there are rounds.
-pub const WELL_FORMED_PATHS: &str = "well_formed_paths";
+pub(crate) const WELL_FORMED_PATHS: &str = "well_formed_paths";
 /// What came from a correct general is what that general was told, or ordered itself.
-pub const FAITHFUL_RELAYS: &str = "faithful_relays";
+pub(crate) const FAITHFUL_RELAYS: &str = "faithful_relays";
 
 /// The white-box checker of oral messages.
 #[derive(Clone, Debug)]

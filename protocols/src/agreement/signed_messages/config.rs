@@ -30,7 +30,7 @@ impl Default for Config {
 
 impl Config {
     /// The traitors that are survived.
-    pub fn traitors_survived(&self, cluster: Cluster) -> u32 {
+    pub(crate) fn traitors_survived(&self, cluster: Cluster) -> u32 {
         self.m.unwrap_or(cluster.n.saturating_sub(2))
     }
 

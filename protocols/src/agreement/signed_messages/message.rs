@@ -31,7 +31,7 @@ impl Message {
 
     /// The same with one signature more.
     #[must_use]
-    pub fn signed_by(&self, signer: Signer) -> Self {
+    pub(crate) fn signed_by(&self, signer: Signer) -> Self {
         let mut chain = self.chain.clone();
         chain.push(signer.sign(DOMAIN, &(self.choice, &self.chain)));
         Self { choice: self.choice, chain }

@@ -24,7 +24,8 @@ mod tests;
 
 pub use config::Config;
 pub use message::Message;
-pub use monitor::{Invariants, SIGNED_BY_ENOUGH};
+pub use monitor::Invariants;
+pub(crate) use monitor::SIGNED_BY_ENOUGH;
 
 use sim_core::digest::Digest;
 use sim_core::extras::Extras;

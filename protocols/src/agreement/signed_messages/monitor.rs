@@ -10,7 +10,7 @@ use super::{Config, SignedMessages};
 use crate::problem::decision::COMMANDER;
 
 /// What is accepted in round r bears r genuine signatures of r generals, the commander's first.
-pub const SIGNED_BY_ENOUGH: &str = "signed_by_enough";
+pub(crate) const SIGNED_BY_ENOUGH: &str = "signed_by_enough";
 
 /// The white-box checker of signed messages.
 #[derive(Clone, Debug)]

@@ -271,7 +271,7 @@ impl Config {
     }
 
     /// Whether `node` is the one that counts for all.
-    pub fn is_collector(&self, node: NodeId) -> bool {
+    pub(crate) fn is_collector(&self, node: NodeId) -> bool {
         self.form == Form::Collector && node.0 == self.collector
     }
 

@@ -33,8 +33,9 @@ mod returning;
 
 pub use config::{Config, Electorate, Form, Tie};
 pub use message::{Message, Record};
-pub use monitor::{Invariants, ONE_VOTER_ONE_VOTE, QUORUM_OF_ELECTORATE, VETO_RESPECTED};
-pub use record::PIVOT_TRIES;
+pub use monitor::Invariants;
+pub(crate) use monitor::{ONE_VOTER_ONE_VOTE, QUORUM_OF_ELECTORATE, VETO_RESPECTED};
+pub(crate) use record::PIVOT_TRIES;
 pub use vote::{Filling, Vote};
 
 use sim_core::audit::RestartCheck;

@@ -15,12 +15,12 @@ use crate::algorithms::election::{Ballot, Kind, Rule as _};
 use crate::problem::decision::Choice;
 
 /// Every counted ballot is of another voter, and there are no more of them than voters.
-pub const ONE_VOTER_ONE_VOTE: &str = "one_voter_one_vote";
+pub(crate) const ONE_VOTER_ONE_VOTE: &str = "one_voter_one_vote";
 /// What was decided by counting had its quorum, out of all who may vote (where a majority of the
 /// reachable is the rule: had that).
-pub const QUORUM_OF_ELECTORATE: &str = "quorum_of_electorate";
+pub(crate) const QUORUM_OF_ELECTORATE: &str = "quorum_of_electorate";
 /// Nothing is decided against a veto that was counted.
-pub const VETO_RESPECTED: &str = "veto_respected";
+pub(crate) const VETO_RESPECTED: &str = "veto_respected";
 
 fn heeds_vetoes(rule: &Kind) -> bool {
     match rule {

@@ -13,7 +13,7 @@ use crate::algorithms::election::{Pivot, Rule as _, pivot};
 use crate::problem::decision::Choice;
 
 /// How many changes of ballots are tried before the question is left open.
-pub const PIVOT_TRIES: u64 = 20_000;
+pub(crate) const PIVOT_TRIES: u64 = 20_000;
 
 /// The sections of a record.
 pub(super) fn sections(

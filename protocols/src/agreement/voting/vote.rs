@@ -60,12 +60,16 @@ impl Vote {
 
     /// The same where ballots are read by these conventions. If an option can be absent from a
     /// ranking, one that is worth nothing to the agent is.
-    pub fn filled_by(conventions: Conventions, form: Form, opinion: &Opinion) -> Option<Self> {
+    pub(crate) fn filled_by(
+        conventions: Conventions,
+        form: Form,
+        opinion: &Opinion,
+    ) -> Option<Self> {
         Self::filled_as(Filling::Absolute, conventions, form, opinion)
     }
 
     /// The same for an agent that fills in ballots in this way.
-    pub fn filled_as(
+    pub(crate) fn filled_as(
         filling: Filling,
         conventions: Conventions,
         form: Form,
@@ -134,7 +138,7 @@ impl Vote {
     }
 
     /// The options that it puts above all others, side by side; none if the vote is blank.
-    pub fn tops(self) -> Options {
+    pub(crate) fn tops(self) -> Options {
         let ballot = match self {
             Self::Choice(choice) => return [choice.index()].into_iter().collect(),
             Self::Ballot { ballot, .. } => ballot,

@@ -22,7 +22,7 @@ const ROUNDS_MAX: u32 = 1_000;
     },
     { "retransmit": "0s" }
 ]))]
-pub struct Config {
+pub(crate) struct Config {
     /// Discount factor of each party: the share of a gain that is left if agreement comes one round
     /// later, `0%` to `100%`. The first party, n0, proposes first.
     pub patience: [Ratio; 2],

@@ -6,7 +6,7 @@ use crate::bargaining::negotiation::{self, BYTES};
 
 /// What is said in a round.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub enum Message {
+pub(crate) enum Message {
     /// Its proposer: let it be this. That refuses what was offered in the round before.
     Offer {
         /// The round, from 0.

@@ -16,8 +16,8 @@ mod message;
 #[cfg(test)]
 mod tests;
 
-pub use config::Config;
-pub use message::Message;
+pub(crate) use config::Config;
+pub(crate) use message::Message;
 
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
@@ -37,7 +37,7 @@ use crate::support::awaited::Awaited;
 
 /// One party.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
-pub struct AlternatingOffers {
+pub(crate) struct AlternatingOffers {
     game: Option<Subgames>,
     /// The round in which it waits: for an offer, or for an answer to its own.
     round: u32,

@@ -18,7 +18,7 @@ use crate::bargaining::negotiation;
     },
     { "retransmit": "0s" }
 ]))]
-pub struct Config {
+pub(crate) struct Config {
     /// Time after its request at which a party breaks off without agreement, by its own clock;
     /// above zero.
     #[schemars(extend("x-above-zero" = "10s"))]

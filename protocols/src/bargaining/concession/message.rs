@@ -6,7 +6,7 @@ use crate::bargaining::negotiation::{self, BYTES};
 
 /// What the sender proposes in a round.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Message {
+pub(crate) struct Message {
     /// The round, from 0.
     pub round: u32,
     /// The outcome, by its place in the domain.

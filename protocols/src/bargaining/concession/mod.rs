@@ -14,8 +14,8 @@ mod message;
 #[cfg(test)]
 mod tests;
 
-pub use config::Config;
-pub use message::Message;
+pub(crate) use config::Config;
+pub(crate) use message::Message;
 
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
@@ -46,7 +46,7 @@ struct Stakes {
 
 /// One party.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
-pub struct Concession {
+pub(crate) struct Concession {
     stakes: Option<Stakes>,
     /// What it proposed, by round.
     said: Vec<usize>,

@@ -56,7 +56,7 @@ pub(super) const PRESETS: &[Preset] = &[
     ],
 ))]
 #[non_exhaustive]
-pub struct Config {
+pub(crate) struct Config {
     /// Duration of the work of a job, drawn once for all its attempts: a time, a distribution or a measured column.
     #[schemars(extend("x-work" = true))]
     pub takes: Latency,
@@ -118,7 +118,7 @@ impl Default for Config {
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
-pub struct Overrides {
+pub(crate) struct Overrides {
     /// Length of the leases of this worker.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease: Option<Duration>,
@@ -137,7 +137,7 @@ pub struct Overrides {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Fencing {
+pub(crate) enum Fencing {
     /// Every write.
     None,
     /// The resource rejects a token below one that it has seen for the job.
@@ -150,7 +150,7 @@ pub enum Fencing {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Acknowledge {
+pub(crate) enum Acknowledge {
     /// When it is granted: at most once.
     Before,
     /// With its result: at least once.
@@ -161,7 +161,7 @@ pub enum Acknowledge {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Claim {
+pub(crate) enum Claim {
     /// The keeper grants only a job without a holder.
     Atomic,
     /// The worker reads that a job is free, and then writes itself as the holder, whatever happened in between.
@@ -171,7 +171,7 @@ pub enum Claim {
 /// How often a holder renews its lease.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
-pub enum Renew {
+pub(crate) enum Renew {
     /// Not at all.
     Never,
     /// With this period.
@@ -209,7 +209,7 @@ sim_core::text_notation!(
 /// When a holder stops its work.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
-pub enum GiveUp {
+pub(crate) enum GiveUp {
     /// Only when the work is complete.
     Never,
     /// When the keeper refuses a renewal.

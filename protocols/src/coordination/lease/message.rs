@@ -9,7 +9,7 @@ use crate::problem::work::{Job, Token};
 /// A message. `sent` is a reading of the worker's clock, which the keeper returns unchanged.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 #[non_exhaustive]
-pub enum Message {
+pub(crate) enum Message {
     /// The oldest job without a holder.
     Offer(Job),
     /// A free worker asks for a job.
@@ -67,7 +67,7 @@ impl message::Message for Message {
 /// A change of the keeper's state. Renewals are not written: a restart renews every lease.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 #[non_exhaustive]
-pub enum Record {
+pub(crate) enum Record {
     /// A new job, and the duration of its work.
     Queued(Job, Duration),
     /// A new lease.
@@ -99,7 +99,7 @@ impl message::Record for Record {
 /// A timer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 #[non_exhaustive]
-pub enum Timer {
+pub(crate) enum Timer {
     /// At the keeper: the earliest lease ends.
     Expiry,
     /// An offer or a result is sent again.

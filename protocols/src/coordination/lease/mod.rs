@@ -27,10 +27,10 @@ use sim_core::protocol::{
 use sim_core::rng::Ratio;
 use sim_core::time::Duration;
 
-pub use self::config::{Acknowledge, Claim, Config, Fencing, GiveUp, Overrides, Renew};
+pub(crate) use self::config::{Claim, Config, Fencing};
 use self::keeper::Keeper;
-pub use self::message::{Message, Record, Timer};
-pub use self::monitor::{HELD_WITHIN_LEASE, Leases};
+pub(crate) use self::message::{Message, Record, Timer};
+pub(crate) use self::monitor::{HELD_WITHIN_LEASE, Leases};
 use self::worker::Worker;
 use crate::problem::work::{
     KEEPER, NO_JOB_LOST, Notice, ONE_HOLDER, ONE_RESULT, Submit, TERMINATION, TOKEN_ORDER, Work,
@@ -40,7 +40,7 @@ type Context<'a> = protocol::Context<'a, Lease>;
 
 /// One node: n0 is the keeper, and each other a worker.
 #[derive(Clone, Debug, Hash)]
-pub struct Lease(Role);
+pub(crate) struct Lease(Role);
 
 #[derive(Clone, Debug, Hash)]
 enum Role {

@@ -11,11 +11,11 @@ use crate::problem::work::Token;
 
 /// After each of its steps, a worker with a deadline holds only a lease that has not expired at the keeper. This is
 /// what remains of mutual exclusion if workers can pause: a paused one takes no step.
-pub const HELD_WITHIN_LEASE: &str = "held_within_lease";
+pub(crate) const HELD_WITHIN_LEASE: &str = "held_within_lease";
 
 /// Checks [`HELD_WITHIN_LEASE`].
 #[derive(Debug)]
-pub struct Leases {
+pub(crate) struct Leases {
     with_deadline: NodeSet,
     /// The leases that the keeper had after its last step.
     live: Vec<Token>,

@@ -4,6 +4,10 @@ use sim_core::latency::Latency;
 use sim_core::rng::{Random as _, Stream, Streams};
 use sim_core::test_cluster::TestCluster;
 
+use super::config::Acknowledge;
+use super::config::GiveUp;
+use super::config::Overrides;
+use super::config::Renew;
 use super::*;
 use crate::support::mutants::{Planted, broken};
 

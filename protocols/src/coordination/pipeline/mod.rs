@@ -30,7 +30,7 @@ type Context<'a> = protocol::Context<'a, Pipeline>;
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-pub enum Checkpoint {
+pub(crate) enum Checkpoint {
     /// Nothing: a job begins again.
     None,
     /// Each stage that has ended.
@@ -44,7 +44,7 @@ pub enum Checkpoint {
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
-pub struct Config {
+pub(crate) struct Config {
     /// What the runner saves, so that a job can resume there after a crash.
     pub checkpoint: Checkpoint,
     /// Time since the start of a job at which its stage ends with the answers that it has, and later stages get no time; none
@@ -56,7 +56,7 @@ pub struct Config {
 /// What is on the runner's disk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 #[non_exhaustive]
-pub enum Record {
+pub(crate) enum Record {
     /// A job began at this time.
     Started(OpId, Time),
     /// An agent has completed one more call.
@@ -81,7 +81,7 @@ impl sim_core::message::Record for Record {
 /// The timers of the runner.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 #[non_exhaustive]
-pub enum Timer {
+pub(crate) enum Timer {
     /// An attempt or a pause ends: the job, the stage and the seat of the agent.
     Agent(OpId, usize, usize),
     /// The stage of a job has used up its time.
@@ -103,7 +103,7 @@ struct Progress {
 
 /// The runner.
 #[derive(Clone, Debug)]
-pub struct Pipeline {
+pub(crate) struct Pipeline {
     plan: Plan,
     stages: Vec<Stage>,
     /// The attempts of a call in a stage without retries of its own.

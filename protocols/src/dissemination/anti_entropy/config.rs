@@ -10,7 +10,7 @@ use crate::support::config_errors::ConfigErrors;
 /// Method of finding the differences between two nodes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Exchange {
+pub(crate) enum Exchange {
     /// No comparison: the whole state is sent.
     Full,
     /// A list of the versions that the asking node has.
@@ -22,7 +22,7 @@ pub enum Exchange {
 /// When a node drops the tombstone of a deleted entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Collect {
+pub(crate) enum Collect {
     /// Some time after the node knows that every node has it.
     SeenByAll,
     /// Some time after the node learnt of the deletion, as Cassandra does (`gc_grace_seconds`). A node
@@ -33,7 +33,7 @@ pub enum Collect {
 /// Settings of anti-entropy.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct Config {
+pub(crate) struct Config {
     /// Method of finding the differences between two nodes.
     pub exchange: Exchange,
     /// Time between two exchanges that a node starts, greater than 0.

@@ -16,7 +16,7 @@ const HASH: u32 = 10;
 
 /// What is asked for.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub enum Question {
+pub(crate) enum Question {
     /// Everything.
     All,
     /// What is newer than these versions, each with who is known to have seen it, folded.
@@ -31,7 +31,7 @@ pub enum Question {
 
 /// What is answered.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub enum Reply {
+pub(crate) enum Reply {
     /// The hashes of all branches.
     Branches(Hashes),
     /// The hashes of the leaves that were asked for.
@@ -42,7 +42,7 @@ pub enum Reply {
 
 /// What nodes say to each other.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub enum Message {
+pub(crate) enum Message {
     /// A question, or the next step of one.
     Ask {
         /// Names the question; drawn, so that no life of a node asks twice under one name.
@@ -97,7 +97,7 @@ impl sim_core::message::Message for Message {
 
 /// What a node writes down before it shows it.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub enum Record {
+pub(crate) enum Record {
     /// It has this version of a key; the last is whether it is a deletion.
     Has(Key, u32, bool),
     /// It dropped the tombstone of a key.

@@ -17,9 +17,9 @@ mod message;
 #[cfg(test)]
 mod tests;
 
-pub use config::{Collect, Config, Exchange};
-pub use message::{Message, Question, Record, Reply};
-pub use state::{Hashes, Version};
+pub(crate) use config::{Collect, Config, Exchange};
+pub(crate) use message::{Message, Question, Record, Reply};
+pub(crate) use state::{Hashes, Version};
 
 use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
@@ -42,7 +42,7 @@ use state::State;
 
 /// One node.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
-pub struct AntiEntropy {
+pub(crate) struct AntiEntropy {
     state: State,
     /// The newest versions that its own clients wrote, collected or not: a retry may come late.
     written: SortedMap<Key, u32>,
@@ -54,7 +54,7 @@ pub struct AntiEntropy {
 
 /// The timers of a node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub enum Timer {
+pub(crate) enum Timer {
     /// When to ask somebody.
     Round,
 }

@@ -9,7 +9,7 @@ use crate::problem::directory::Key;
 
 /// The newest version of a key that a node knows.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub struct Version {
+pub(crate) struct Version {
     /// The version.
     pub version: u32,
     /// Whether it is a deletion; then this is a tombstone.
@@ -26,7 +26,7 @@ impl Version {
 }
 
 /// Hashes of one level of the tree, with their places.
-pub type Hashes = Vec<(u16, u64)>;
+pub(crate) type Hashes = Vec<(u16, u64)>;
 
 /// How many children a node of the tree has; there are two levels below the root.
 pub(super) const CHILDREN: u16 = 16;

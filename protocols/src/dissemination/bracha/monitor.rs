@@ -13,11 +13,11 @@ use super::slot::Slot;
 use crate::problem::broadcast::Value;
 
 /// A correct node echoes at most one value of a broadcast, in all its lives.
-pub const ONE_ECHO: &str = "one_echo";
+pub(crate) const ONE_ECHO: &str = "one_echo";
 /// A correct node is ready for at most one value of a broadcast, in all its lives.
-pub const ONE_READY: &str = "one_ready";
+pub(crate) const ONE_READY: &str = "one_ready";
 /// No two correct nodes are ready for different values of one broadcast.
-pub const READY_AGREEMENT: &str = "ready_agreement";
+pub(crate) const READY_AGREEMENT: &str = "ready_agreement";
 
 /// The white-box checker of Bracha's broadcast. It believes what a node heard itself say: that is
 /// durable, and the others may have heard it too.

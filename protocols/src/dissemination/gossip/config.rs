@@ -24,12 +24,12 @@ pub enum Contact {
 
 impl Contact {
     /// Whether callers tell.
-    pub const fn pushes(self) -> bool {
+    pub(crate) const fn pushes(self) -> bool {
         matches!(self, Self::Push | Self::PushPull)
     }
 
     /// Whether callers ask.
-    pub const fn pulls(self) -> bool {
+    pub(crate) const fn pulls(self) -> bool {
         matches!(self, Self::Pull | Self::PushPull)
     }
 }
@@ -135,7 +135,7 @@ impl Default for Config {
 
 impl Links {
     /// The links of a configuration whose topology is not complete.
-    pub fn of(config: &Config, cluster: Cluster) -> Self {
+    pub(crate) fn of(config: &Config, cluster: Cluster) -> Self {
         let rewired = match config.topology {
             Topology::Ring | Topology::Complete => Ratio::NEVER,
             Topology::RandomRegular => Ratio::ALWAYS,

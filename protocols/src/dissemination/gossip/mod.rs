@@ -23,8 +23,8 @@ mod tests;
 pub use config::{Config, Contact, Interest, Rounds};
 pub(crate) use message::{HEADER_BYTES, RUMOUR_BYTES};
 pub use message::{Message, Record};
-pub use monitor::{HOP_BOUND, Invariants, MEMORY_BOUND};
-pub use topology::{Links, Topology};
+pub use monitor::Invariants;
+pub use topology::Topology;
 
 use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;

@@ -6,9 +6,9 @@ use sim_core::id::{Incarnation, NodeId};
 use super::{Config, Gossip};
 
 /// A node remembers at most as many rumours as its memory holds.
-pub const MEMORY_BOUND: &str = "memory_bound";
+pub(crate) const MEMORY_BOUND: &str = "memory_bound";
 /// A node that spreads a rumour is fewer hops from its origin than a copy may make.
-pub const HOP_BOUND: &str = "hop_bound";
+pub(crate) const HOP_BOUND: &str = "hop_bound";
 
 /// The white-box checker of gossip.
 #[derive(Clone, Debug)]

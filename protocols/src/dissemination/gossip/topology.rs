@@ -30,7 +30,7 @@ pub enum Topology {
 
 /// The links of a topology that has some.
 #[derive(Clone, Copy, Debug)]
-pub struct Links {
+pub(crate) struct Links {
     n: u32,
     degree: u32,
     rewired: Ratio,
@@ -64,7 +64,7 @@ impl Links {
 
     /// The neighbours of a node. A link to itself is none, and one that two links lead to counts
     /// twice.
-    pub fn neighbours(&self, node: NodeId) -> impl Iterator<Item = NodeId> + '_ {
+    pub(crate) fn neighbours(&self, node: NodeId) -> impl Iterator<Item = NodeId> + '_ {
         let me = node.0;
         let each = move |j: u32| {
             let permutation = Permutation { links: *self, j };
@@ -86,7 +86,7 @@ impl Links {
     }
 
     /// Whether every node can be reached from every other.
-    pub fn are_connected(&self) -> bool {
+    pub(crate) fn are_connected(&self) -> bool {
         let mut roots: Vec<u32> = (0..self.n).collect();
         let mut parts = self.n;
         for node in 0..self.n {

@@ -27,7 +27,8 @@ mod tests;
 pub use super::gossip::Record;
 pub use config::{Config, Push};
 pub use message::{LinkNumber, Message, Name};
-pub use monitor::{Invariants, LINKS_MUTUAL, SILENT_DROPPED, VIEWS_BOUNDED};
+pub use monitor::Invariants;
+pub(crate) use monitor::{LINKS_MUTUAL, SILENT_DROPPED, VIEWS_BOUNDED};
 
 use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;

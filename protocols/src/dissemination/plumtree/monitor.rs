@@ -9,11 +9,11 @@ use super::{Config, Plumtree};
 use crate::problem::place;
 
 /// No view is larger than configured, and no node is in its own views or in both.
-pub const VIEWS_BOUNDED: &str = "views_bounded";
+pub(crate) const VIEWS_BOUNDED: &str = "views_bounded";
 /// Both ends of a link asked for it or accepted it: active views are symmetric.
-pub const LINKS_MUTUAL: &str = "links_mutual";
+pub(crate) const LINKS_MUTUAL: &str = "links_mutual";
 /// A neighbour that misses more heartbeats than allowed is dropped.
-pub const SILENT_DROPPED: &str = "silent_dropped";
+pub(crate) const SILENT_DROPPED: &str = "silent_dropped";
 
 /// The white-box checker of HyParView.
 #[derive(Clone, Debug)]

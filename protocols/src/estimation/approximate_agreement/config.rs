@@ -55,7 +55,7 @@ impl Default for Config {
 
 impl Config {
     /// The most liars that the rounds can be made for.
-    pub const fn survivable(&self, cluster: Cluster) -> u32 {
+    pub(crate) const fn survivable(&self, cluster: Cluster) -> u32 {
         let others = cluster.n.saturating_sub(1);
         match self.timing {
             Timing::Synchronous => others / 3,

@@ -18,7 +18,8 @@ mod monitor;
 mod tests;
 
 pub use config::Config;
-pub use monitor::{CONTRACTION, Invariants, ROUND_HULL};
+pub use monitor::Invariants;
+pub(crate) use monitor::{CONTRACTION, ROUND_HULL};
 
 use sim_core::audit::RestartCheck;
 use sim_core::digest::Digest;

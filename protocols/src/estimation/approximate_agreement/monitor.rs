@@ -10,9 +10,9 @@ use sim_core::rng::Ratio;
 use super::{ApproximateAgreement, Config};
 
 /// What a node goes into a round with lies between what nodes went into the round before with.
-pub const ROUND_HULL: &str = "round_hull";
+pub(crate) const ROUND_HULL: &str = "round_hull";
 /// A round leaves of the range at most the share that the average promises, and a unit.
-pub const CONTRACTION: &str = "contraction";
+pub(crate) const CONTRACTION: &str = "contraction";
 
 /// The white-box checker of approximate agreement. Nodes are shown as they think, liars too: what they
 /// think themselves follows from what they heard.

@@ -13,7 +13,7 @@ use crate::support::config_errors::ConfigErrors;
 /// Trust graph: the agents that an agent trusts, all with equal weight.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Topology {
+pub(crate) enum Topology {
     /// All agents.
     #[default]
     Complete,
@@ -29,7 +29,7 @@ pub enum Topology {
 #[schemars(extend("x-features" = [
     { "trust": [[2, 1, 0], [0, 1, 3], [1, 0, 0]], "nodes": 3 }
 ]))]
-pub struct Config {
+pub(crate) struct Config {
     /// Trust matrix: a row for each of up to 64 agents, with the relative weights that it gives to
     /// each agent. By default it follows from `topology` and `own`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,7 +63,7 @@ impl Default for Config {
 
 impl Config {
     /// How much an agent trusts another, or itself, in proportion.
-    pub fn weight(&self, cluster: Cluster, agent: NodeId, other: NodeId) -> u32 {
+    pub(crate) fn weight(&self, cluster: Cluster, agent: NodeId, other: NodeId) -> u32 {
         if let Some(trust) = &self.trust {
             return trust.rows[agent.index()][other.index()];
         }
@@ -79,7 +79,7 @@ impl Config {
     }
 
     /// The whole matrix.
-    pub fn trust(&self, cluster: Cluster) -> Trust {
+    pub(crate) fn trust(&self, cluster: Cluster) -> Trust {
         let row = |agent| cluster.nodes().map(|other| self.weight(cluster, agent, other)).collect();
         Trust { rows: cluster.nodes().map(row).collect() }
     }

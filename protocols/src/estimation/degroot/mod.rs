@@ -12,7 +12,7 @@ mod config;
 #[cfg(test)]
 mod tests;
 
-pub use config::{Config, Topology};
+pub(crate) use config::Config;
 
 use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
@@ -30,7 +30,7 @@ use crate::problem::estimate::{Begin, Estimation, HULL, INTEGRITY, TERMINATION};
 
 /// One agent.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub struct DeGroot {
+pub(crate) struct DeGroot {
     rounds: Rounds,
 }
 

@@ -4,7 +4,8 @@ use sim_core::id::{ClientId, Cluster, OpId};
 use sim_core::protocol::Protocol as _;
 use sim_core::test_cluster::TestCluster;
 
-use super::{Config, DeGroot, Topology};
+use super::config::Topology;
+use super::{Config, DeGroot};
 use crate::algorithms::opinion::Trust;
 use crate::estimation::refinement::{Message, Timer};
 use crate::problem::estimate::{Begin, HULL};

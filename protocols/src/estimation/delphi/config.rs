@@ -17,7 +17,7 @@ const ROUNDS_MAX: u32 = 1 << 12;
 /// Settings of the Delphi panel.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct Config {
+pub(crate) struct Config {
     /// Share of the distance to the median that an expert keeps when it revises its estimate, `0%`
     /// to `100%`, by node; a list that is too short starts over.
     pub stubbornness: Vec<Ratio>,
@@ -56,7 +56,7 @@ impl Default for Config {
 impl Config {
     /// The next estimate of an expert that is told the median: of the way there from its own it keeps
     /// the share of its stubbornness, rounded down.
-    pub fn revised(&self, expert: NodeId, own: i64, median: i64) -> i64 {
+    pub(crate) fn revised(&self, expert: NodeId, own: i64, median: i64) -> i64 {
         let keeps = match self.stubbornness.len() {
             0 => Ratio::NEVER,
             listed => self.stubbornness[expert.index() % listed],
@@ -70,12 +70,12 @@ impl Config {
     }
 
     /// For how many estimates the facilitator waits.
-    pub fn awaited(&self, cluster: Cluster) -> usize {
+    pub(crate) fn awaited(&self, cluster: Cluster) -> usize {
         cluster.n.saturating_sub(self.absent) as usize
     }
 
     /// Whether the panel stops after these rounds.
-    pub fn stops(&self, rounds: &[Feedback], epsilon: u64) -> bool {
+    pub(crate) fn stops(&self, rounds: &[Feedback], epsilon: u64) -> bool {
         let Some((last, before)) = rounds.split_last() else { return false };
         let is_near = last.spread() <= self.spread.unwrap_or(epsilon);
         let is_stable = match (self.stable, before.last()) {

@@ -15,7 +15,7 @@ const LIE_MAX: u64 = 1 << 20;
 
 /// What is said.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub enum Message {
+pub(crate) enum Message {
     /// An expert, to the facilitator: this is my estimate.
     Estimate {
         /// Of this round, from 0.
@@ -80,7 +80,7 @@ impl sim_core::message::Message for Message {
 
 /// What is written down.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub enum Record {
+pub(crate) enum Record {
     /// What an expert was asked; its number is its estimate of round 0.
     Begun(Begin),
     /// An expert's estimate of the next round.

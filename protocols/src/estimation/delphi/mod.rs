@@ -17,8 +17,8 @@ mod message;
 #[cfg(test)]
 mod tests;
 
-pub use config::Config;
-pub use message::{Message, Record};
+pub(crate) use config::Config;
+pub(crate) use message::{Message, Record};
 
 use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
@@ -40,11 +40,11 @@ use crate::problem::estimate::{
 use crate::support::awaited::Awaited;
 
 /// Who collects the estimates.
-pub const FACILITATOR: NodeId = NodeId(0);
+pub(crate) const FACILITATOR: NodeId = NodeId(0);
 
 /// One expert; the facilitator is one too.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
-pub struct Delphi {
+pub(crate) struct Delphi {
     begun: Option<Begin>,
     /// Its estimate of each round.
     said: Vec<i64>,
@@ -57,7 +57,7 @@ pub struct Delphi {
 
 /// The timers of a node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub enum Timer {
+pub(crate) enum Timer {
     /// When to say the estimate again.
     Repeat,
 }

@@ -33,7 +33,7 @@ const DIGITS: f64 = 1e12;
 
 /// When to suspect, computed once from the configuration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Threshold {
+pub(crate) struct Threshold {
     /// The multiple of the deviation (normal) or of the mean (exponential), in 10⁻¹².
     multiple: i64,
     model: Model,
@@ -42,7 +42,7 @@ pub struct Threshold {
 
 impl Threshold {
     /// The threshold of this configuration.
-    pub fn of(config: &Config) -> Self {
+    pub(crate) fn of(config: &Config) -> Self {
         let phi = f64::from(config.phi_millis) / 1_000.0;
         let multiple = match config.model {
             Model::Normal => deviations(phi),
@@ -53,7 +53,7 @@ impl Threshold {
     }
 
     /// The silence at which φ reaches the threshold, for heartbeats of this mean and deviation.
-    pub fn silence(self, mean: Duration, deviation: Duration) -> Duration {
+    pub(crate) fn silence(self, mean: Duration, deviation: Duration) -> Duration {
         let multiple = self.multiple as f64 / DIGITS;
         let mean = mean.as_nanos() as f64;
         let nanos = match self.model {
@@ -66,14 +66,14 @@ impl Threshold {
 
 /// The heartbeats of one node, as another hears them.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Default)]
-pub struct Arrivals {
+pub(crate) struct Arrivals {
     last: Option<Time>,
     intervals: VecDeque<Duration>,
 }
 
 impl Arrivals {
     /// A heartbeat at this time of the own clock; the last `window` count.
-    pub fn hear(&mut self, at: Time, window: u32) {
+    pub(crate) fn hear(&mut self, at: Time, window: u32) {
         if let Some(last) = self.last.replace(at) {
             if self.intervals.len() >= window as usize {
                 self.intervals.pop_front();
@@ -83,13 +83,13 @@ impl Arrivals {
     }
 
     /// Forgets the silence of who was dead: it is no time between heartbeats.
-    pub const fn interrupt(&mut self) {
+    pub(crate) const fn interrupt(&mut self) {
         self.last = None;
     }
 
     /// Mean and deviation of the times between heartbeats; of an even `period` before there are
     /// two.
-    pub fn estimate(&self, period: Duration) -> (Duration, Duration) {
+    pub(crate) fn estimate(&self, period: Duration) -> (Duration, Duration) {
         if self.intervals.len() < 2 {
             // A guess that is wide, because nothing is known yet.
             return (period, Duration::from_nanos(period.as_nanos() / 4));

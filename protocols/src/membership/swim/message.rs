@@ -12,7 +12,7 @@ use crate::problem::membership::{Belief, Status};
 /// them.
 const HEADER_BYTES: u32 = 32;
 /// What one update takes: a member, a status, an incarnation.
-pub const UPDATE_BYTES: u32 = 13;
+pub(crate) const UPDATE_BYTES: u32 = 13;
 /// What one suspicion takes: two members.
 pub(super) const SUSPICION_BYTES: u32 = 8;
 /// How far ahead a liar's incarnation is.

@@ -72,7 +72,7 @@ impl Commands {
     }
 
     /// Whether the order of two batches matters: they use one key, and not both only read it.
-    pub fn interfere(&self, other: &Self) -> bool {
+    pub(crate) fn interfere(&self, other: &Self) -> bool {
         let (mut ours, mut theirs) = (self.accesses.iter(), other.accesses.iter());
         let (mut one, mut two) = (ours.next(), theirs.next());
         while let (Some((key, writes)), Some((other_key, other_writes))) = (one, two) {

@@ -81,7 +81,7 @@ pub struct Entry {
 
 impl Entry {
     /// Whether the outcome is known.
-    pub fn is_decided(&self) -> bool {
+    pub(crate) fn is_decided(&self) -> bool {
         self.phase >= Phase::Decided
     }
 
@@ -204,26 +204,10 @@ impl Instances {
     }
 
     /// The first row in which not all outcomes are known that a command may depend on: the last of them.
-    pub fn first_unknown(&self, attributes: &Attributes) -> Option<Instance> {
+    pub(crate) fn first_unknown(&self, attributes: &Attributes) -> Option<Instance> {
         let mut rows = attributes.dependencies.iter().enumerate();
         let (replica, last) = rows.find(|(replica, last)| **last > self.known[*replica])?;
         Some(Instance { replica: NodeId(replica as u32), number: *last })
-    }
-
-    /// The committed instances that a command may depend on and that were not executed.
-    pub fn not_executed(&self, attributes: &Attributes) -> impl Iterator<Item = Instance> {
-        let mut rest = self.committed.iter();
-        std::iter::from_fn(move || {
-            loop {
-                let next = *rest.next()?;
-                if attributes.cover(next) {
-                    return Some(next);
-                }
-                // Nothing later in this row is covered either.
-                rest.clone().next()?;
-                rest = self.committed.range(Instance { number: u64::MAX, ..next }..);
-            }
-        })
     }
 
     /// Those among them that the committed command of `instance` has to follow directly, in order.
@@ -262,7 +246,7 @@ impl Instances {
     }
 
     /// Takes up what a record says.
-    pub fn take_up(&mut self, record: &Record) {
+    pub(crate) fn take_up(&mut self, record: &Record) {
         match record {
             Record::PreAccepted { instance, initial, attributes } => {
                 self.cover(attributes);

@@ -62,7 +62,6 @@ mod mutants;
 mod tests;
 
 pub use config::Config;
-pub use quorums::Quorums;
 pub use recovery::Recovery;
 
 use commands::Operation;

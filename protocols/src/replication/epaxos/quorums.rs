@@ -4,7 +4,7 @@ use sim_core::id::Cluster;
 
 /// How many replicas must answer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Quorums {
+pub(crate) struct Quorums {
     /// On the slow path, and in a recovery.
     pub majority: u32,
     /// On the fast path, with the coordinator.
@@ -17,7 +17,7 @@ impl Quorums {
     /// The smallest quorums that tolerate a crashed minority: with f crashes in all, e replicas may be
     /// missing on the fast path if n ≥ 2e + f − 1 (Ryabinin, Gotsman and Sutra 2025). For n = 2f + 1 the
     /// fast quorum is f + ⌊(f + 1) / 2⌋, as in the paper of 2013.
-    pub fn of(cluster: Cluster) -> Self {
+    pub(crate) fn of(cluster: Cluster) -> Self {
         let (n, crashes) = (cluster.n, cluster.minority());
         let absent = crashes.min((n - crashes).div_ceil(2));
         Self { majority: cluster.majority(), fast: n - absent, absent }

@@ -10,7 +10,7 @@ use crate::problem::place;
 
 /// A block in the graph.
 #[derive(Clone, Debug, Hash)]
-pub struct Vertex {
+pub(crate) struct Vertex {
     /// The block.
     pub block: Arc<Block>,
     /// The blocks of leaders, two rounds before, for which it refers to a quorum of votes.
@@ -21,7 +21,7 @@ pub struct Vertex {
 
 /// The graph.
 #[derive(Clone, Debug, Hash)]
-pub struct Dag {
+pub(crate) struct Dag {
     quorum: usize,
     /// Whether two blocks of one author count as those of two (D04).
     counts_blocks: bool,
@@ -44,7 +44,7 @@ fn find(blocks: &[(Reference, Vertex)], block: Reference) -> Result<usize, usize
 
 impl Dag {
     /// A graph without blocks.
-    pub fn new(cluster: Cluster, quorum: usize, counts_blocks: bool) -> Self {
+    pub(crate) fn new(cluster: Cluster, quorum: usize, counts_blocks: bool) -> Self {
         Self {
             quorum,
             counts_blocks,
@@ -55,35 +55,39 @@ impl Dag {
     }
 
     /// Whether it has this block.
-    pub fn knows(&self, block: Reference) -> bool {
+    pub(crate) fn knows(&self, block: Reference) -> bool {
         self.get(block).is_some()
     }
 
     /// A block, if it has it.
-    pub fn get(&self, block: Reference) -> Option<&Vertex> {
+    pub(crate) fn get(&self, block: Reference) -> Option<&Vertex> {
         let blocks = self.rounds.get(block.round as usize)?;
         find(blocks, block).ok().map(|at| &blocks[at].1)
     }
 
     /// The last round in which it has a block.
-    pub const fn top(&self) -> Round {
+    pub(crate) const fn top(&self) -> Round {
         (self.rounds.len() as Round).saturating_sub(1)
     }
 
     /// The last round in which it has blocks of a quorum.
-    pub const fn quorum_round(&self) -> Round {
+    pub(crate) const fn quorum_round(&self) -> Round {
         self.quorum_round
     }
 
     /// The blocks of these rounds, in their order.
-    pub fn rounds(&self, from: Round, to: Round) -> impl Iterator<Item = (Reference, &Vertex)> {
+    pub(crate) fn rounds(
+        &self,
+        from: Round,
+        to: Round,
+    ) -> impl Iterator<Item = (Reference, &Vertex)> {
         let end = self.rounds.len().min(to as usize + 1);
         let rounds = self.rounds.get(from as usize..end).unwrap_or_default();
         rounds.iter().flatten().map(|(reference, vertex)| (*reference, vertex))
     }
 
     /// How many replicas have a block in this round of which that is true.
-    pub fn authors(&self, round: Round, holds: impl Fn(&Vertex) -> bool) -> usize {
+    pub(crate) fn authors(&self, round: Round, holds: impl Fn(&Vertex) -> bool) -> usize {
         let mut last = None;
         let blocks = self.rounds(round, round).filter(|(_, vertex)| holds(vertex));
         let is_another = |(reference, _): &(Reference, &Vertex)| {
@@ -93,7 +97,11 @@ impl Dag {
     }
 
     /// The blocks of an author in a round: several if it is Byzantine.
-    pub fn blocks_of(&self, author: NodeId, round: Round) -> impl Iterator<Item = Reference> {
+    pub(crate) fn blocks_of(
+        &self,
+        author: NodeId,
+        round: Round,
+    ) -> impl Iterator<Item = Reference> {
         let blocks = self.rounds.get(round as usize).map_or(&[][..], Vec::as_slice);
         let first = blocks.partition_point(|(reference, _)| reference.author < author);
         let references = blocks[first..].iter().map(|(reference, _)| *reference);
@@ -101,13 +109,13 @@ impl Dag {
     }
 
     /// The last block of an author before a round; of several in one round, that which it knew first.
-    pub fn latest(&self, author: NodeId, before: Round) -> Option<Reference> {
+    pub(crate) fn latest(&self, author: NodeId, before: Round) -> Option<Reference> {
         let chain = self.chains.get(author.index())?;
         chain.range(..before).next_back().map(|(_, reference)| *reference)
     }
 
     /// Adds a block; all before it are known. Returns whether its author made another in that round.
-    pub fn add(&mut self, block: Arc<Block>, certifies: Vec<Reference>) -> bool {
+    pub(crate) fn add(&mut self, block: Arc<Block>, certifies: Vec<Reference>) -> bool {
         let reference = block.reference;
         let blocks = place(&mut self.rounds, reference.round as usize);
         blocks.reserve_exact(self.chains.len().saturating_sub(blocks.len()));
@@ -125,7 +133,7 @@ impl Dag {
     }
 
     /// These blocks and those before them, as far as that is true of all on the way.
-    pub fn history(
+    pub(crate) fn history(
         &self,
         from: &[Reference],
         holds: impl Fn(&Vertex) -> bool,
@@ -147,7 +155,7 @@ impl Dag {
     ///
     /// # Panics
     /// If it is not known.
-    pub fn commit(&mut self, block: Reference) -> Arc<Block> {
+    pub(crate) fn commit(&mut self, block: Reference) -> Arc<Block> {
         let blocks = &mut self.rounds[block.round as usize];
         let at = find(blocks, block).expect("only known blocks are committed");
         let vertex = &mut blocks[at].1;

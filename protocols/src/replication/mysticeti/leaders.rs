@@ -16,7 +16,7 @@ pub(super) const WAVE: Round = 3;
 
 /// The place of one leader in the order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub struct Slot {
+pub(crate) struct Slot {
     /// The round.
     pub round: Round,
     /// Which of the leaders of that round, from 0.
@@ -25,7 +25,7 @@ pub struct Slot {
 
 /// What was decided of a leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Decision {
+pub(crate) struct Decision {
     /// Its block that is committed; `None` if it is skipped.
     pub block: Option<Reference>,
     /// Whether the next two rounds decided it, and not a later leader.
@@ -34,7 +34,7 @@ pub struct Decision {
 
 /// The leaders that are not committed or skipped.
 #[derive(Clone, Debug, Hash)]
-pub struct Leaders {
+pub(crate) struct Leaders {
     cluster: Cluster,
     quorum: usize,
     /// How many there are in each round.
@@ -47,13 +47,13 @@ pub struct Leaders {
 }
 
 /// The replica of this rank in a round: they take turns.
-pub const fn replica(cluster: Cluster, slot: Slot) -> NodeId {
+pub(crate) const fn replica(cluster: Cluster, slot: Slot) -> NodeId {
     NodeId(((slot.round + slot.rank as Round) % cluster.n as Round) as u32)
 }
 
 impl Leaders {
     /// Begins with the first leader of round 1.
-    pub const fn new(cluster: Cluster, quorum: usize, number: u32) -> Self {
+    pub(crate) const fn new(cluster: Cluster, quorum: usize, number: u32) -> Self {
         let next = Slot { round: 1, rank: 0 };
         Self { cluster, quorum, number, rounds_of_turn: 1, next, decided: SortedMap::new() }
     }
@@ -72,7 +72,7 @@ impl Leaders {
     }
 
     /// The first round with a leader that is not committed or skipped.
-    pub const fn round(&self) -> Round {
+    pub(crate) const fn round(&self) -> Round {
         self.next.round
     }
 
@@ -85,7 +85,7 @@ impl Leaders {
     }
 
     /// The blocks of leaders for which this block refers to a quorum of votes.
-    pub fn certified_by(&self, block: &Block, dag: &Dag) -> Vec<Reference> {
+    pub(crate) fn certified_by(&self, block: &Block, dag: &Dag) -> Vec<Reference> {
         let round = block.reference.round;
         if round < WAVE {
             return Vec::new();
@@ -110,7 +110,7 @@ impl Leaders {
 
     /// Whether more votes in the next round cannot matter for the first leader of a round, or none are
     /// to come.
-    pub fn is_settled(&self, round: Round, dag: &Dag) -> bool {
+    pub(crate) fn is_settled(&self, round: Round, dag: &Dag) -> bool {
         let slot = Slot { round, rank: 0 };
         let has_quorum = |proposal| self.votes(proposal, dag) >= self.quorum;
         slot < self.next
@@ -124,7 +124,7 @@ impl Leaders {
     }
 
     /// Decides what the graph allows to, from the last leader to the first.
-    pub fn decide(&mut self, dag: &Dag, ctx: &Context<'_>) {
+    pub(crate) fn decide(&mut self, dag: &Dag, ctx: &Context<'_>) {
         for round in (self.next.round..dag.top()).rev() {
             for rank in (0..self.number).rev() {
                 let slot = Slot { round, rank };
@@ -188,7 +188,7 @@ impl Leaders {
     }
 
     /// The next leader's decision, if there is one.
-    pub fn next(&mut self, ctx: &Context<'_>) -> Option<Decision> {
+    pub(crate) fn next(&mut self, ctx: &Context<'_>) -> Option<Decision> {
         let is_passed_over =
             || ctx.mutant("D02") && self.decided.values().any(|later| later.block.is_some());
         let decision = match self.decided.get(&self.next) {

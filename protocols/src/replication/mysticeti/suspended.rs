@@ -16,14 +16,14 @@ const MOST_LOOKS: u32 = 64;
 
 /// Blocks of which a replica lacks some of those before them.
 #[derive(Clone, Debug, Hash, Default)]
-pub struct Suspended {
+pub(crate) struct Suspended {
     /// Each with how often the replica looked since whether the others had come.
     blocks: SortedMap<Reference, (Arc<Block>, u32)>,
 }
 
 /// A block that a replica lacks.
 #[derive(Clone, Debug)]
-pub struct Lacking {
+pub(crate) struct Lacking {
     /// The block.
     pub block: Reference,
     /// Whom to ask, in this order: the authors of later blocks, which have all before them, and at last
@@ -35,40 +35,40 @@ pub struct Lacking {
 
 impl Suspended {
     /// Whether there are none.
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.blocks.is_empty()
     }
 
     /// Whether this one is among them.
-    pub fn contains(&self, block: Reference) -> bool {
+    pub(crate) fn contains(&self, block: Reference) -> bool {
         self.blocks.contains_key(&block)
     }
 
     /// Adds a block, after which the replica looked so often.
-    pub fn insert(&mut self, block: Arc<Block>, looks: u32) {
+    pub(crate) fn insert(&mut self, block: Arc<Block>, looks: u32) {
         self.blocks.insert(block.reference, (block, looks));
     }
 
     /// Takes all blocks, those of earlier rounds first, each with how often the replica looked.
-    pub fn take(&mut self) -> impl Iterator<Item = (Arc<Block>, u32)> + use<> {
+    pub(crate) fn take(&mut self) -> impl Iterator<Item = (Arc<Block>, u32)> + use<> {
         std::mem::take(&mut self.blocks).into_values()
     }
 
     /// Forgets those of the last rounds, if there are too many for so many replicas.
-    pub fn limit(&mut self, replicas: u32) {
+    pub(crate) fn limit(&mut self, replicas: u32) {
         while self.blocks.len() > MOST * replicas as usize {
             self.blocks.pop_last();
         }
     }
 
     /// Counts a look after the blocks before them.
-    pub fn look(&mut self) {
+    pub(crate) fn look(&mut self) {
         self.blocks.values_mut().for_each(|(_, looks)| *looks += 1);
         self.blocks.retain(|_, (_, looks)| *looks <= MOST_LOOKS);
     }
 
     /// The blocks that replica `me` lacks.
-    pub fn lacking(&self, dag: &Dag, me: NodeId) -> Vec<Lacking> {
+    pub(crate) fn lacking(&self, dag: &Dag, me: NodeId) -> Vec<Lacking> {
         let mut found: SortedMap<Reference, (SortedSet<NodeId>, u32)> = SortedMap::new();
         // Blocks of later rounds come first, so all that leads to a block is known when its turn comes.
         for (reference, (block, looks)) in self.blocks.iter().rev() {

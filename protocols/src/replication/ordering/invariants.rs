@@ -9,7 +9,7 @@ use crate::replication::pbft::message::Fingerprint;
 /// A certificate that a quorum makes: there is one block of it in a view and at a height.
 pub const CERTIFICATE_UNIQUENESS: &str = "certificate_uniqueness";
 /// Honest replicas commit one block only at a height.
-pub const COMMITTED_AGREEMENT: &str = "committed_agreement";
+pub(crate) const COMMITTED_AGREEMENT: &str = "committed_agreement";
 
 /// What a replica reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]

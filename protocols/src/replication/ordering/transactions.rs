@@ -14,7 +14,7 @@ use crate::replication::pbft::requests::{Requests, Status};
 
 /// The transactions at one replica.
 #[derive(Clone, Debug, Hash, Default)]
-pub struct Transactions {
+pub(crate) struct Transactions {
     requests: Requests,
     /// How many were executed.
     executed: u64,
@@ -108,7 +108,7 @@ impl Transactions {
     }
 
     /// Enters a request. Returns its position if it was executed before.
-    pub fn enter(&mut self, request: Request) -> Option<u64> {
+    pub(crate) fn enter(&mut self, request: Request) -> Option<u64> {
         if let Status::Executed { position } = self.requests.status(request.op) {
             return Some(position);
         }
@@ -122,17 +122,17 @@ impl Transactions {
     }
 
     /// Whether any waits to be executed.
-    pub fn are_waiting(&self) -> bool {
+    pub(crate) fn are_waiting(&self) -> bool {
         self.requests.oldest().is_some()
     }
 
     /// Returns the next block of at most so many, without those that are under way.
-    pub fn next(&self, most: u32, under_way: &BTreeSet<OpId>) -> Batch {
+    pub(crate) fn next(&self, most: u32, under_way: &BTreeSet<OpId>) -> Batch {
         self.share(0, most, under_way)
     }
 
     /// Returns one of several blocks that are made at once: the one after so many full ones.
-    pub fn share(&self, before: u32, most: u32, under_way: &BTreeSet<OpId>) -> Batch {
+    pub(crate) fn share(&self, before: u32, most: u32, under_way: &BTreeSet<OpId>) -> Batch {
         let open = self.requests.waiting().filter(|request| !under_way.contains(&request.op));
         let (before, most) = (before as usize * most as usize, most as usize);
         Batch::of(&open.skip(before).take(most).copied().collect::<Vec<_>>())
@@ -145,7 +145,7 @@ impl Transactions {
     }
 
     /// Executes a block. Returns each transaction that was not executed before, with its position.
-    pub fn execute(&mut self, batch: &Batch) -> Vec<(u64, Request)> {
+    pub(crate) fn execute(&mut self, batch: &Batch) -> Vec<(u64, Request)> {
         let mut done = Vec::new();
         for request in batch.as_slice() {
             if !matches!(self.requests.status(request.op), Status::Executed { .. }) {

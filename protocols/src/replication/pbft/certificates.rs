@@ -16,7 +16,7 @@ use crate::replication::machine::Machine;
 
 /// The rules by which one cluster believes things.
 #[derive(Clone, Copy, Debug, Hash)]
-pub struct Rules {
+pub(crate) struct Rules {
     /// The replicas.
     pub cluster: Cluster,
     /// How many make a quorum.
@@ -34,20 +34,20 @@ pub struct Rules {
 
 /// The most liars among `n` replicas that can be survived, ⌊(n−1)/3⌋.
 #[inline]
-pub const fn liars(cluster: Cluster) -> u32 {
+pub(crate) const fn liars(cluster: Cluster) -> u32 {
     cluster.n.saturating_sub(1) / 3
 }
 
 /// The smallest quorum of which any two share an honest replica, ⌈(n+f+1)/2⌉: 2f+1 if n = 3f+1.
 /// For other n, 2f+1 would be too few: two quorums of 3 among 5 may share but the liar.
 #[inline]
-pub const fn quorum(cluster: Cluster) -> u32 {
+pub(crate) const fn quorum(cluster: Cluster) -> u32 {
     (cluster.n + liars(cluster) + 1).div_ceil(2)
 }
 
 impl Rules {
     /// The rules of this node's cluster.
-    pub fn of<M: Machine>(ctx: &Context<'_, M>) -> Self {
+    pub(crate) fn of<M: Machine>(ctx: &Context<'_, M>) -> Self {
         let cluster = ctx.cluster();
         let f = liars(cluster);
         let quorum = match () {
@@ -67,13 +67,13 @@ impl Rules {
 
     /// The primary of a view.
     #[inline]
-    pub const fn primary(&self, view: u64) -> NodeId {
+    pub(crate) const fn primary(&self, view: u64) -> NodeId {
         NodeId((view % self.cluster.n as u64) as u32)
     }
 
     /// What a replica puts under a vote.
     #[inline]
-    pub fn seal(&self, signer: Signer, phase: Phase, proposal: &Proposal) -> Seal {
+    pub(crate) fn seal(&self, signer: Signer, phase: Phase, proposal: &Proposal) -> Seal {
         match (self.signed, self.bound) {
             (true, true) => Seal::Signed(signer.sign(phase.domain(), proposal)),
             (true, false) => Seal::Signed(signer.sign("vote", &proposal.digest)),
@@ -95,7 +95,7 @@ impl Rules {
     /// Whose vote this is, if it is anybody's. A signed vote counts for its signer, whoever passes
     /// it on; another one for the sender, whom the channel names.
     #[inline(always)]
-    pub fn voter(
+    pub(crate) fn voter(
         &self,
         from: NodeId,
         seal: Seal,
@@ -115,7 +115,7 @@ impl Rules {
 
     /// Whether a pre-prepare is the primary's, and about requests that clients made.
     #[inline]
-    pub fn is_genuine(&self, from: NodeId, offer: &PrePrepare) -> bool {
+    pub(crate) fn is_genuine(&self, from: NodeId, offer: &PrePrepare) -> bool {
         let proposal = &offer.proposal;
         let voter = self.voter(from, offer.seal, Phase::PrePrepare, proposal);
         voter == Some(self.primary(proposal.view))
@@ -125,14 +125,14 @@ impl Rules {
 
     /// Whether a replica of the cluster signed this checkpoint.
     #[inline]
-    pub fn is_signed(&self, checkpoint: &Checkpoint) -> bool {
+    pub(crate) fn is_signed(&self, checkpoint: &Checkpoint) -> bool {
         self.cluster.contains(checkpoint.signature.signer())
             && checkpoint.signature.covers("checkpoint", &checkpoint.claim())
     }
 
     /// Whether a quorum signed this checkpoint.
     #[inline]
-    pub fn is_stable(&self, stable: &Certificate) -> bool {
+    pub(crate) fn is_stable(&self, stable: &Certificate) -> bool {
         let claim = (stable.sequence, stable.position, stable.digest);
         let covers = |signature: &&Signature| signature.covers("checkpoint", &claim);
         self.quorum_of(stable.signatures.iter().filter(covers).map(Signature::signer))
@@ -140,7 +140,7 @@ impl Rules {
 
     /// Whether these are at least a quorum of replicas, each counted once.
     #[inline]
-    pub fn quorum_of(&self, nodes: impl Iterator<Item = NodeId>) -> bool {
+    pub(crate) fn quorum_of(&self, nodes: impl Iterator<Item = NodeId>) -> bool {
         let replicas: NodeSet = nodes.filter(|node| self.cluster.contains(*node)).collect();
         replicas.len() >= self.quorum
     }
@@ -160,7 +160,7 @@ impl Rules {
     }
 
     /// Whether a view change is its replica's, and credible as far as one can tell.
-    pub fn is_credible(&self, change: &ViewChange) -> bool {
+    pub(crate) fn is_credible(&self, change: &ViewChange) -> bool {
         let within =
             |sequence: u64| sequence > change.low() && sequence - change.low() <= self.window;
         let ascend = change

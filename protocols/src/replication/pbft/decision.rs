@@ -16,7 +16,7 @@ use super::message::{Batch, Certificate, Prepared, Proposal, Sequence, ViewChang
 
 /// What a new view begins with.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Decision {
+pub(crate) struct Decision {
     /// The stable checkpoint that it builds on.
     pub start: Option<Arc<Certificate>>,
     /// The batches of the sequence numbers after it, without gaps.
@@ -24,7 +24,7 @@ pub struct Decision {
 }
 
 /// Decides, if these view changes suffice; they must be credible and of different replicas.
-pub fn decide(rules: &Rules, changes: &[Arc<ViewChange>]) -> Option<Decision> {
+pub(crate) fn decide(rules: &Rules, changes: &[Arc<ViewChange>]) -> Option<Decision> {
     if !rules.quorum_of(changes.iter().map(|change| change.replica)) {
         return None;
     }

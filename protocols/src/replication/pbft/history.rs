@@ -12,7 +12,7 @@ use super::message::{Certificate, Delivered, Fingerprint, Sequence};
 
 /// What was delivered, in order.
 #[derive(Clone, Debug, Hash, Default)]
-pub struct History {
+pub(crate) struct History {
     /// What was delivered up to each checkpoint after the one before.
     chunks: Vec<Arc<[Delivered]>>,
     /// What was delivered since the last checkpoint.
@@ -30,31 +30,31 @@ fn link(digest: Fingerprint, entry: &Delivered) -> Fingerprint {
 impl History {
     /// How many operations were delivered.
     #[inline]
-    pub const fn position(&self) -> u64 {
+    pub(crate) const fn position(&self) -> u64 {
         self.position
     }
 
     /// The digest of the state.
     #[inline]
-    pub const fn digest(&self) -> Fingerprint {
+    pub(crate) const fn digest(&self) -> Fingerprint {
         self.digest
     }
 
     /// The sequence number of the last checkpoint.
     #[inline]
-    pub const fn taken(&self) -> Sequence {
+    pub(crate) const fn taken(&self) -> Sequence {
         self.taken
     }
 
     /// What was delivered up to the last checkpoint.
     #[inline]
-    pub fn chunks(&self) -> &[Arc<[Delivered]>] {
+    pub(crate) fn chunks(&self) -> &[Arc<[Delivered]>] {
         &self.chunks
     }
 
     /// Delivers an operation, and says at which position, from 1.
     #[inline]
-    pub fn push(&mut self, entry: Delivered) -> u64 {
+    pub(crate) fn push(&mut self, entry: Delivered) -> u64 {
         self.tail.push(entry);
         self.digest = link(self.digest, &entry);
         self.position += 1;
@@ -63,7 +63,7 @@ impl History {
 
     /// Takes a checkpoint after this sequence number; gives what was delivered since the last.
     #[inline]
-    pub fn checkpoint(&mut self, sequence: Sequence) -> Arc<[Delivered]> {
+    pub(crate) fn checkpoint(&mut self, sequence: Sequence) -> Arc<[Delivered]> {
         let chunk: Arc<[Delivered]> = std::mem::take(&mut self.tail).into();
         self.chunks.push(Arc::clone(&chunk));
         self.taken = sequence;
@@ -72,7 +72,7 @@ impl History {
 
     /// Takes up a checkpoint from the disk.
     #[inline]
-    pub fn restore(&mut self, sequence: Sequence, chunk: &Arc<[Delivered]>) {
+    pub(crate) fn restore(&mut self, sequence: Sequence, chunk: &Arc<[Delivered]>) {
         for entry in chunk.iter() {
             self.digest = link(self.digest, entry);
         }
@@ -82,7 +82,7 @@ impl History {
     }
 
     /// What was delivered after position `after` up to position `last`.
-    pub fn between(&self, after: u64, last: u64) -> Vec<Delivered> {
+    pub(crate) fn between(&self, after: u64, last: u64) -> Vec<Delivered> {
         let chunks = self.chunks.iter().map(|chunk| &chunk[..]);
         let mut start = 0;
         let mut found = Vec::new();
@@ -99,7 +99,7 @@ impl History {
 
     /// Whether these entries, after all that was delivered, make the certified state.
     #[inline]
-    pub fn leads_to(&self, entries: &[Delivered], stable: &Certificate) -> bool {
+    pub(crate) fn leads_to(&self, entries: &[Delivered], stable: &Certificate) -> bool {
         self.position + entries.len() as u64 == stable.position
             && entries.iter().fold(self.digest, link) == stable.digest
     }

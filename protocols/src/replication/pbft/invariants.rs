@@ -18,16 +18,16 @@ use crate::replication::machine::Machine;
 
 /// Honest replicas hold prepared certificates for one digest only in a view and at a sequence
 /// number (section 4.2).
-pub const PREPARED_UNIQUENESS: &str = "prepared_uniqueness";
+pub(crate) const PREPARED_UNIQUENESS: &str = "prepared_uniqueness";
 /// What was committed in a view is all that is prepared there in later views (section 4.4).
-pub const COMMITTED_STAYS: &str = "committed_stays";
+pub(crate) const COMMITTED_STAYS: &str = "committed_stays";
 /// Honest replicas commit one digest only at a sequence number (section 4.5.1).
-pub const COMMITTED_AGREEMENT: &str = "committed_agreement";
+pub(crate) const COMMITTED_AGREEMENT: &str = "committed_agreement";
 /// In one life, stable checkpoints only move up; and at a sequence number there is one stable
 /// state (section 4.3).
-pub const CHECKPOINT_STABILITY: &str = "checkpoint_stability";
+pub(crate) const CHECKPOINT_STABILITY: &str = "checkpoint_stability";
 /// What was executed is never below the stable checkpoint nor above the high watermark.
-pub const WATERMARKS: &str = "watermarks";
+pub(crate) const WATERMARKS: &str = "watermarks";
 
 /// The view that a replica is in or moves to.
 pub(super) const VIEW: RisingNumber =
@@ -54,7 +54,7 @@ const FORGOTTEN: &[&str] =
     &[COMMITTED_STAYS, COMMITTED_AGREEMENT, AGREEMENT, DURABILITY, LINEARIZABILITY];
 
 /// The bugs that can be planted in PBFT.
-pub const MUTANTS: &[Mutant] = &[
+pub(crate) const MUTANTS: &[Mutant] = &[
     Mutant { id: "B01", summary: "2f votes make a quorum", breaks: SPLIT },
     Mutant {
         id: "B02",

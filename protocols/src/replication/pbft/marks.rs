@@ -3,19 +3,19 @@
 use sim_core::coverage::CoverageMark;
 
 /// What a view change is for (section 4.4).
-pub const CERTIFICATE_CARRIED: CoverageMark = CoverageMark::named(
+pub(crate) const CERTIFICATE_CARRIED: CoverageMark = CoverageMark::named(
     "certificate_carried",
     "a new view proposed a request that was prepared in an earlier view",
 );
 /// A gap among what was prepared (section 4.4).
-pub const NULL_REQUEST_FILLED: CoverageMark =
+pub(crate) const NULL_REQUEST_FILLED: CoverageMark =
     CoverageMark::named("null_request_filled", "a new view proposed a null request to fill a gap");
 /// Who is too far behind fetches the state (thesis, section 5.3).
-pub const STATE_TRANSFERRED: CoverageMark =
+pub(crate) const STATE_TRANSFERRED: CoverageMark =
     CoverageMark::named("state_transferred", "a replica adopted the certified state of others");
 
 /// All of them.
-pub const MARKS: &[CoverageMark] = &[
+pub(crate) const MARKS: &[CoverageMark] = &[
     CoverageMark::VIEW_CHANGED,
     CoverageMark::LEADER_CHANGED,
     CERTIFICATE_CARRIED,

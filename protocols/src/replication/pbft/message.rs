@@ -49,7 +49,7 @@ impl Seal {
     }
 
     /// The same seal with another signature, if it has one.
-    pub fn resigned(self, resign: impl FnOnce(Signature) -> Signature) -> Self {
+    pub(crate) fn resigned(self, resign: impl FnOnce(Signature) -> Signature) -> Self {
         match self {
             Self::Signed(old) => Self::Signed(resign(old)),
             Self::Macs(count) => Self::Macs(count),
@@ -261,7 +261,7 @@ pub struct Prepared {
 
 impl Prepared {
     /// What was prepared.
-    pub fn proposal(&self) -> Proposal {
+    pub(crate) fn proposal(&self) -> Proposal {
         self.pre_prepare.proposal
     }
 }

@@ -13,7 +13,7 @@ use crate::problem::place;
 
 /// What became of an operation, as one replica knows it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Default)]
-pub enum Status {
+pub(crate) enum Status {
     /// Nobody asked for it here.
     #[default]
     Unknown,
@@ -31,7 +31,7 @@ pub enum Status {
 
 /// All requests that a replica was asked for.
 #[derive(Clone, Debug, Hash, Default)]
-pub struct Requests {
+pub(crate) struct Requests {
     statuses: Vec<Vec<Status>>,
     /// What waits, in the order of arrival; what is executed leaves when it comes to the front.
     waiting: VecDeque<Request>,
@@ -42,14 +42,14 @@ pub struct Requests {
 impl Requests {
     /// What became of this operation.
     #[inline]
-    pub fn status(&self, op: OpId) -> Status {
+    pub(crate) fn status(&self, op: OpId) -> Status {
         let client = self.statuses.get(op.client.0 as usize);
         client.and_then(|ops| ops.get(op.sequence as usize)).copied().unwrap_or_default()
     }
 
     /// A request arrived; from now on it is waited for.
     #[inline]
-    pub fn enter(&mut self, request: Request) {
+    pub(crate) fn enter(&mut self, request: Request) {
         let status = self.place(request.op);
         if *status == Status::Unknown {
             *status = Status::Waiting { proposed: None };
@@ -59,19 +59,19 @@ impl Requests {
 
     /// The request that has waited longest.
     #[inline]
-    pub fn oldest(&self) -> Option<OpId> {
+    pub(crate) fn oldest(&self) -> Option<OpId> {
         self.waiting.front().map(|request| request.op)
     }
 
     /// The requests that wait, in the order of arrival.
-    pub fn waiting(&self) -> impl Iterator<Item = &Request> {
+    pub(crate) fn waiting(&self) -> impl Iterator<Item = &Request> {
         let is_open = |it: &&Request| !matches!(self.status(it.op), Status::Executed { .. });
         self.waiting.iter().filter(is_open)
     }
 
     /// The operation was executed.
     #[inline]
-    pub fn execute(&mut self, op: OpId, position: u64) {
+    pub(crate) fn execute(&mut self, op: OpId, position: u64) {
         *self.place(op) = Status::Executed { position };
         while let Some(front) = self.waiting.front()
             && matches!(self.status(front.op), Status::Executed { .. })
@@ -83,7 +83,7 @@ impl Requests {
 
     /// The operation is proposed in this view.
     #[inline]
-    pub fn propose(&mut self, op: OpId, view: View) {
+    pub(crate) fn propose(&mut self, op: OpId, view: View) {
         if let Status::Waiting { proposed } = self.place(op) {
             *proposed = Some(view);
         }
@@ -91,18 +91,18 @@ impl Requests {
 
     /// A new view begins: what was proposed in older ones may be proposed again.
     #[inline]
-    pub const fn look_again(&mut self) {
+    pub(crate) const fn look_again(&mut self) {
         self.looked_at = 0;
     }
 
     /// How many requests this primary has not looked at in its view.
     #[inline]
-    pub fn unseen(&self) -> usize {
+    pub(crate) fn unseen(&self) -> usize {
         self.waiting.len() - self.looked_at
     }
 
     /// The next requests that are not proposed in `view`, at most so many.
-    pub fn take(&mut self, most: usize, view: View) -> Vec<Request> {
+    pub(crate) fn take(&mut self, most: usize, view: View) -> Vec<Request> {
         let mut taken = Vec::new();
         while taken.len() < most
             && let Some(request) = self.waiting.get(self.looked_at).copied()

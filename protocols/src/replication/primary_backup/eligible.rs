@@ -7,7 +7,7 @@ use sim_core::id::{NodeId, NodeSet};
 
 /// The replicas that left an in-sync set which was too small.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Hash)]
-pub struct Eligible {
+pub(crate) struct Eligible {
     nodes: NodeSet,
     /// The in-sync set at the last revision.
     in_sync: NodeSet,

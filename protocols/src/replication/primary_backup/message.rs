@@ -16,7 +16,7 @@ pub(super) const ENTRY_BYTES: u32 = 24;
 
 /// What the controller stores.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Hash)]
-pub struct View {
+pub(crate) struct View {
     /// Rises with every change of the primary or of its life, so that an epoch has one log.
     pub(super) epoch: u64,
     pub(super) primary: Option<NodeId>,
@@ -31,7 +31,7 @@ pub struct View {
 
 /// An entry of the log.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Entry {
+pub(crate) struct Entry {
     pub(super) epoch: u64,
     pub(super) op: OpId,
     pub(super) request: Request,
@@ -39,7 +39,7 @@ pub struct Entry {
 
 /// A replica's sign of life.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Heartbeat {
+pub(crate) struct Heartbeat {
     /// The epoch that it knows.
     pub(super) epoch: u64,
     /// The epoch of its last entry, and the length of its log.
@@ -51,7 +51,7 @@ pub struct Heartbeat {
 
 /// Entries for a backup; without any, a request for its progress.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub struct Append {
+pub(crate) struct Append {
     pub(super) epoch: u64,
     /// The number of entries before these.
     pub(super) after: usize,
@@ -61,7 +61,7 @@ pub struct Append {
 
 /// How much of the primary's log a backup has.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Progress {
+pub(crate) struct Progress {
     pub(super) epoch: u64,
     /// The entries that it acknowledges.
     pub(super) stored: usize,
@@ -72,7 +72,7 @@ pub struct Progress {
 /// A message.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
 #[non_exhaustive]
-pub enum Message {
+pub(crate) enum Message {
     /// A request, with the epoch that its client knows.
     Request(OpId, Request, u64),
     /// Its result.
@@ -100,6 +100,7 @@ pub enum Message {
     /// The backup's answer.
     Progress(Progress),
     /// No node sends it; programs may name it.
+    #[expect(dead_code, reason = "fingerprints count the variants by their places")]
     Detached(Heartbeat),
     /// The primary has too few backups for this write.
     Rejected(OpId),
@@ -169,7 +170,7 @@ impl message::Message for Message {
 /// A record on a disk.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
 #[non_exhaustive]
-pub enum Record {
+pub(crate) enum Record {
     /// The controller's view.
     View(Box<View>),
     /// An entry that replaces all after so many others, and the high watermark at that time.
@@ -195,7 +196,7 @@ impl message::Record for Record {
 /// A timer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 #[non_exhaustive]
-pub enum Timer {
+pub(crate) enum Timer {
     /// At a replica: a heartbeat is due.
     Heartbeat,
     /// A heartbeat or a lookup is repeated.
@@ -223,6 +224,7 @@ pub enum Timer {
     /// At the primary: entries leave for the asynchronous backups.
     Ship,
     /// No node sets it; programs may name it.
+    #[expect(dead_code, reason = "fingerprints count the variants by their places")]
     Demote,
     /// At a client: an answer or a connection may be overdue.
     Timeout,

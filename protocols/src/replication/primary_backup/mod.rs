@@ -40,20 +40,18 @@ pub use self::config::{
     Promote, ReadFrom,
 };
 use self::controller::Controller;
-pub use self::eligible::Eligible;
-pub use self::message::{Append, Entry, Heartbeat, Message, Progress, Record, Timer, View};
-pub use self::monitor::{LOG_MATCHING, Logs};
+pub(crate) use self::message::{Message, Record, Timer, View};
+pub(crate) use self::monitor::{LOG_MATCHING, Logs};
 use self::replica::Replica;
 pub use self::seating::{Seating, SeatingRule};
 use self::sentinel::Sentinel;
-pub use self::sentinel::message::{Epochs, Info, Position, ServerRole, ToSentinel, ToServer};
 use crate::problem::kv::{Kv, LINEARIZABILITY, NO_LOST_WRITE, Request, TERMINATION, VALIDITY};
 
 type Context<'a> = protocol::Context<'a, PrimaryBackup>;
 
 /// One node: a replica, the controller, which is the last node of the cluster, or a client.
 #[derive(Clone, Debug, Hash)]
-pub struct PrimaryBackup(Role);
+pub(crate) struct PrimaryBackup(Role);
 
 #[derive(Clone, Debug, Hash)]
 enum Role {

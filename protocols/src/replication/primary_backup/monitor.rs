@@ -8,11 +8,11 @@ use sim_core::id::{Incarnation, NodeId};
 use super::PrimaryBackup;
 
 /// Two logs that have an entry of the same epoch at a position are equal up to there.
-pub const LOG_MATCHING: &str = "log_matching";
+pub(crate) const LOG_MATCHING: &str = "log_matching";
 
 /// Checks [`LOG_MATCHING`].
 #[derive(Debug, Default)]
-pub struct Logs {
+pub(crate) struct Logs {
     /// By epoch and position: the digest of the first log that had such an entry, and its node.
     known: BTreeMap<(u64, usize), (Option<u64>, NodeId)>,
 }

@@ -48,7 +48,7 @@ impl Log {
 
     /// The index of the last entry.
     #[inline]
-    pub const fn last_index(&self) -> Index {
+    pub(crate) const fn last_index(&self) -> Index {
         self.entries.len() as Index
     }
 
@@ -104,7 +104,7 @@ impl Log {
     /// first one worth a try. A follower answers a rejected append with this, and the leader does
     /// the same to the answer: they meet in one step per term in which they differ, and from both
     /// sides, where §5.3 lets only the follower jump.
-    pub fn last_shared(&self, other: Place) -> Place {
+    pub(crate) fn last_shared(&self, other: Place) -> Place {
         let end = (other.index as usize).min(self.entries.len());
         // Mostly the whole log is of one term, and no search through it is needed.
         let last = self.place(end as Index);

@@ -5,7 +5,7 @@ use std::fmt;
 use sim_core::id::{Cluster, NodeId, NodeSet};
 
 /// The most nodes among which members can change.
-pub const MOST_NODES: u32 = 64;
+pub(crate) const MOST_NODES: u32 = 64;
 
 /// The members as an entry of the log names them.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -46,7 +46,7 @@ impl Members {
 
     /// These members, while those of `before` have their say too.
     #[must_use]
-    pub const fn jointly_with(self, before: Self) -> Self {
+    pub(crate) const fn jointly_with(self, before: Self) -> Self {
         Self { voters: self.voters, old: before.voters }
     }
 
@@ -83,7 +83,7 @@ impl fmt::Debug for Members {
 
 /// Who votes and counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Voters {
+pub(crate) enum Voters {
     /// All nodes: nobody joined or left.
     All(Cluster),
     /// These.
@@ -92,7 +92,7 @@ pub enum Voters {
 
 impl Voters {
     /// Whether a node has a vote.
-    pub const fn includes(self, node: NodeId) -> bool {
+    pub(crate) const fn includes(self, node: NodeId) -> bool {
         match self {
             Self::All(cluster) => cluster.contains(node),
             Self::Some(members) => (members.voters | members.old) & bit(node) != 0,
@@ -100,7 +100,7 @@ impl Voters {
     }
 
     /// Whether the nodes for which this is so are a majority; during joint consensus, of both groups.
-    pub fn agree(self, has: impl Fn(NodeId) -> bool) -> bool {
+    pub(crate) fn agree(self, has: impl Fn(NodeId) -> bool) -> bool {
         match self {
             Self::All(cluster) => {
                 cluster.nodes().filter(|node| has(*node)).count() >= cluster.majority() as usize
@@ -116,28 +116,28 @@ impl Voters {
 
 /// The members that a log names, and where.
 #[derive(Clone, Debug, Hash, Default)]
-pub struct History(Vec<(u64, Members)>);
+pub(crate) struct History(Vec<(u64, Members)>);
 
 impl History {
     /// The members from an index on; index 0 is before the first entry.
-    pub fn enter(&mut self, index: u64, members: Members) {
+    pub(crate) fn enter(&mut self, index: u64, members: Members) {
         self.0.push((index, members));
     }
 
     /// The entries from `first` on are given up.
-    pub fn cut(&mut self, first: u64) {
+    pub(crate) fn cut(&mut self, first: u64) {
         while self.0.pop_if(|(index, _)| *index >= first.max(1)).is_some() {}
     }
 
     /// The latest members in the log, and where their entry is.
-    pub fn latest(&self) -> Option<(u64, Members)> {
+    pub(crate) fn latest(&self) -> Option<(u64, Members)> {
         self.0.last().copied()
     }
 
     /// The latest members whose entry is known to be committed, where everything up to `commit` is. A change
     /// is appended only after the one before it is committed, so all but the last one are, although a server
     /// that has restarted may not have heard so. Without `looks_ahead` that is left out.
-    pub fn committed(&self, commit: u64, looks_ahead: bool) -> Option<(u64, Members)> {
+    pub(crate) fn committed(&self, commit: u64, looks_ahead: bool) -> Option<(u64, Members)> {
         let heard = self.0.partition_point(|(index, _)| *index <= commit);
         let followed = if looks_ahead { self.0.len().saturating_sub(1) } else { 0 };
         self.0[..heard.max(followed)].last().copied()

@@ -39,7 +39,7 @@ pub struct Place {
 
 impl Place {
     /// Whether a log that ends here is at least as up to date as one that ends there (§5.4.1).
-    pub fn is_up_to_date_with(self, other: Self) -> bool {
+    pub(crate) fn is_up_to_date_with(self, other: Self) -> bool {
         (self.term, self.index) >= (other.term, other.index)
     }
 }

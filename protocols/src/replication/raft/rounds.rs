@@ -14,7 +14,7 @@ use super::message::Round;
 
 /// A leader's rounds. Times are its own monotonic clock's.
 #[derive(Clone, Debug, Hash)]
-pub struct Rounds {
+pub(crate) struct Rounds {
     latest: Round,
     /// By node: the last round that it answered.
     answered: Vec<Round>,

@@ -20,7 +20,7 @@ use crate::problem::place;
 
 /// What became of an operation, as one server knows it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Default)]
-pub enum Status {
+pub(crate) enum Status {
     /// It is not in the log.
     #[default]
     Unknown,
@@ -38,18 +38,18 @@ pub enum Status {
 
 /// What became of all operations.
 #[derive(Clone, Debug, Hash, Default)]
-pub struct Sessions(Vec<PackedVec<Status>>);
+pub(crate) struct Sessions(Vec<PackedVec<Status>>);
 
 impl Sessions {
     /// What became of this operation.
-    pub fn status(&self, op: OpId) -> Status {
+    pub(crate) fn status(&self, op: OpId) -> Status {
         let client = self.0.get(op.client.0 as usize);
         client.and_then(|ops| ops.get(op.sequence as usize)).copied().unwrap_or_default()
     }
 
     /// The operation entered the log.
     #[inline(always)]
-    pub fn enter(&mut self, op: OpId) {
+    pub(crate) fn enter(&mut self, op: OpId) {
         let ops = place(&mut self.0, op.client.0 as usize);
         // Mostly it is the next one of its client.
         if ops.len() == op.sequence as usize {
@@ -60,7 +60,7 @@ impl Sessions {
     }
 
     /// The operation, if it was not applied, left the log.
-    pub fn leave(&mut self, op: OpId) {
+    pub(crate) fn leave(&mut self, op: OpId) {
         let status = self.place(op);
         if matches!(status, Status::Logged { .. }) {
             *status = Status::Unknown;
@@ -68,7 +68,7 @@ impl Sessions {
     }
 
     /// A client waits here for the operation to be done.
-    pub fn await_answer(&mut self, op: OpId) {
+    pub(crate) fn await_answer(&mut self, op: OpId) {
         if let Status::Logged { awaited } = self.place(op) {
             *awaited = true;
         }
@@ -76,7 +76,7 @@ impl Sessions {
 
     /// The operation is delivered at this position.
     #[inline]
-    pub fn apply(&mut self, op: OpId, position: u64) {
+    pub(crate) fn apply(&mut self, op: OpId, position: u64) {
         *self.place(op) = Status::Applied { position };
     }
 

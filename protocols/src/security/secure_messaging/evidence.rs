@@ -32,7 +32,7 @@ impl SignedHead {
     }
 
     /// Whether this key signed it.
-    pub fn is_signed_by(&self, key: PublicKey) -> bool {
+    pub(crate) fn is_signed_by(&self, key: PublicKey) -> bool {
         key.verifies(&self.signature, HEAD, &(self.size, self.root, self.answering))
     }
 
@@ -89,7 +89,7 @@ pub enum Evidence {
 impl Evidence {
     /// Whom it convicts, if it does: `keeper` is the key of whoever is said to have signed heads,
     /// `authority` that of whoever vouches for the keys of agents. Nobody else need be asked.
-    pub fn convicts(&self, keeper: PublicKey, authority: PublicKey) -> Option<NodeId> {
+    pub(crate) fn convicts(&self, keeper: PublicKey, authority: PublicKey) -> Option<NodeId> {
         match self {
             // Either office keeps a log.
             Self::Fork { .. } | Self::Shrunk { .. } => [keeper, authority]

@@ -50,7 +50,7 @@ impl Body {
     }
 
     /// The size of the capability in it, in bytes.
-    pub fn proof_bytes(&self) -> u32 {
+    pub(crate) fn proof_bytes(&self) -> u32 {
         match self {
             Self::Act { capability, .. } => capability.as_ref().map_or(0, Capability::bytes),
             Self::Text { .. } | Self::Receipt(_) => 0,
@@ -133,24 +133,24 @@ impl Envelope {
     }
 
     /// Whether this key signed it.
-    pub fn is_signed_by(&self, key: PublicKey, is_bound: bool) -> bool {
+    pub(crate) fn is_signed_by(&self, key: PublicKey, is_bound: bool) -> bool {
         let covered = self.covered(is_bound);
         self.signature.is_some_and(|signature| key.verifies(&signature, LETTER, &covered))
     }
 
     /// The size of what is not signature or capability, in bytes.
-    pub fn payload_bytes(&self) -> u32 {
+    pub(crate) fn payload_bytes(&self) -> u32 {
         FRAME_BYTES + self.sealed.body.bytes()
     }
 
     /// The size of signature and certificate, in bytes.
-    pub fn signature_bytes(&self) -> u32 {
+    pub(crate) fn signature_bytes(&self) -> u32 {
         let signature = self.signature.map_or(0, |_| SIGNATURE_BYTES);
         signature + self.certificate.map_or(0, |_| CERTIFICATE_BYTES)
     }
 
     /// The size of the capability, in bytes.
-    pub fn proof_bytes(&self) -> u32 {
+    pub(crate) fn proof_bytes(&self) -> u32 {
         self.sealed.body.proof_bytes()
     }
 }
@@ -195,7 +195,7 @@ impl Warning {
     }
 
     /// Whether whoever the certificate is of signed it.
-    pub fn is_signed(&self) -> bool {
+    pub(crate) fn is_signed(&self) -> bool {
         self.certificate.key().verifies(&self.signature, WARNING, &(self.whom, self.at))
     }
 }

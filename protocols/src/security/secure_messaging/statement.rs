@@ -62,7 +62,7 @@ impl Statement {
 
     /// Whether both cannot be by an honest agent: they are of one slot, and say different things or
     /// to different agents.
-    pub fn contradicts(&self, other: &Self) -> bool {
+    pub(crate) fn contradicts(&self, other: &Self) -> bool {
         self.slot() == other.slot() && (self.to, self.text) != (other.to, other.text)
     }
 

@@ -11,7 +11,7 @@ use crate::support::config_errors::ConfigErrors;
 /// Number of writers of a key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub enum Writers {
+pub(crate) enum Writers {
     /// One client per key: it counts its own writes and need not query a majority first. The
     /// workload must ensure that no two clients write the same key (`writers` in `[workload]`).
     One,
@@ -25,7 +25,7 @@ pub enum Writers {
 #[schemars(extend("x-features" = [
     { "preloaded": true, "workload.payload": 100 },
 ]))]
-pub struct Config {
+pub(crate) struct Config {
     /// Number of writers of a key.
     pub writers: Writers,
     /// Whether a reader writes the value back to a majority before it answers. Without, only

@@ -7,7 +7,7 @@ use crate::problem::register::{Value, version};
 
 /// How new a value is: the greater the newer.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub struct Tag {
+pub(crate) struct Tag {
     /// The number of the write, from 1.
     pub number: u64,
     /// Who wrote; of two writers with one number the higher counts as later.
@@ -16,14 +16,14 @@ pub struct Tag {
 
 impl Tag {
     /// The tag as one number.
-    pub const fn version(self) -> u64 {
+    pub(crate) const fn version(self) -> u64 {
         version(self.number, self.writer)
     }
 }
 
 /// What is kept under a key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub struct TaggedValue {
+pub(crate) struct TaggedValue {
     /// How new it is.
     pub tag: Tag,
     /// The value.
@@ -32,7 +32,7 @@ pub struct TaggedValue {
 
 /// What clients and nodes say to each other.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub enum Message {
+pub(crate) enum Message {
     /// A client: what do you keep?
     Query {
         /// For which operation.
@@ -117,7 +117,7 @@ impl sim_core::message::Message for Message {
 
 /// That a node keeps something under a key.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
-pub struct Record {
+pub(crate) struct Record {
     /// The key.
     pub key: u32,
     /// What it keeps.

@@ -7,11 +7,11 @@ use sim_core::map::SortedMap;
 use super::{Abd, Tag};
 
 /// What a node keeps under a key gets newer, and never older.
-pub const TAGS_RISE: &str = "tags_rise";
+pub(crate) const TAGS_RISE: &str = "tags_rise";
 
 /// The white-box checker. It looks at one life at a time: what was not durable a crash may take back.
 #[derive(Clone, Debug, Default)]
-pub struct Invariants {
+pub(crate) struct Invariants {
     seen: SortedMap<NodeId, (Incarnation, SortedMap<u32, Tag>)>,
 }
 

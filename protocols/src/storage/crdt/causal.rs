@@ -25,12 +25,12 @@ pub struct Context {
 
 impl Context {
     /// Whether the dot was seen.
-    pub fn has(&self, dot: Dot) -> bool {
+    pub(crate) fn has(&self, dot: Dot) -> bool {
         self.prefix.has(dot) || self.cloud.contains(&dot)
     }
 
     /// Sees a dot.
-    pub fn insert(&mut self, dot: Dot) {
+    pub(crate) fn insert(&mut self, dot: Dot) {
         if !self.prefix.has(dot) {
             self.cloud.insert(dot);
             self.compact();
@@ -93,7 +93,7 @@ pub trait DotStore: Clone + PartialEq + Eq + Debug + Hash + Default {
 }
 
 /// A set of dots.
-pub type DotSet = BTreeSet<Dot>;
+pub(crate) type DotSet = BTreeSet<Dot>;
 
 impl DotStore for DotSet {
     fn dot_count(&self) -> usize {
@@ -137,12 +137,12 @@ impl<V> Default for DotFun<V> {
 
 impl<V> DotFun<V> {
     /// One dot with its value.
-    pub fn of(dot: Dot, value: V) -> Self {
+    pub(crate) fn of(dot: Dot, value: V) -> Self {
         Self(SortedMap::from([(dot, value)]))
     }
 
     /// The values, in the order of their dots.
-    pub fn values(&self) -> impl Iterator<Item = &V> {
+    pub(crate) fn values(&self) -> impl Iterator<Item = &V> {
         self.0.values()
     }
 }
@@ -183,12 +183,12 @@ impl<K, S> Default for DotMap<K, S> {
 
 impl<K: Copy + Ord, S: DotStore> DotMap<K, S> {
     /// One key with its store.
-    pub fn of(key: K, store: S) -> Self {
+    pub(crate) fn of(key: K, store: S) -> Self {
         Self(SortedMap::from([(key, Arc::new(store))]))
     }
 
     /// All dots of a key.
-    pub fn dots_of(&self, key: K) -> Vec<Dot> {
+    pub(crate) fn dots_of(&self, key: K) -> Vec<Dot> {
         let mut dots = Vec::new();
         if let Some(store) = self.0.get(&key) {
             store.collect(&mut dots);
@@ -267,7 +267,7 @@ pub struct Causal<S> {
 
 impl<S: DotStore> Causal<S> {
     /// The delta that brings in `store` with its dot and removes what was `observed`.
-    pub fn adding(store: S, dot: Dot, observed: &[Dot]) -> Self {
+    pub(crate) fn adding(store: S, dot: Dot, observed: &[Dot]) -> Self {
         let mut context = Context::default();
         observed.iter().for_each(|dot| context.insert(*dot));
         context.insert(dot);
@@ -275,25 +275,25 @@ impl<S: DotStore> Causal<S> {
     }
 
     /// All dots that are there.
-    pub fn dots(&self) -> Vec<Dot> {
+    pub(crate) fn dots(&self) -> Vec<Dot> {
         let mut dots = Vec::new();
         self.store.collect(&mut dots);
         dots
     }
 
     /// The least upper bound (Almeida et al., 2018, figure 3).
-    pub fn merge(&mut self, other: &Self) {
+    pub(crate) fn merge(&mut self, other: &Self) {
         self.store.join(&self.context, &other.store, &other.context);
         self.context.join(&other.context);
     }
 
     /// Whether the other state is above this one, or the same.
-    pub fn precedes(&self, other: &Self) -> bool {
+    pub(crate) fn precedes(&self, other: &Self) -> bool {
         self.context.is_within(&other.context) && self.store.precedes(&self.context, &other.store)
     }
 
     /// The size on the wire, in bytes, where a dot carries a value of `payload` bytes.
-    pub fn size(&self, payload: u32) -> u32 {
+    pub(crate) fn size(&self, payload: u32) -> u32 {
         let dots = (WORD + payload) * self.store.dot_count() as u32;
         dots + 4 * self.store.keys() + self.context.bytes()
     }

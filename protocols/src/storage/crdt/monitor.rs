@@ -15,13 +15,13 @@ use super::Crdt;
 use super::data::Data;
 
 /// x ⊔ y = y ⊔ x.
-pub const COMMUTATIVITY: &str = "commutativity";
+pub(crate) const COMMUTATIVITY: &str = "commutativity";
 /// (x ⊔ y) ⊔ z = x ⊔ (y ⊔ z).
-pub const ASSOCIATIVITY: &str = "associativity";
+pub(crate) const ASSOCIATIVITY: &str = "associativity";
 /// x ⊔ x = x.
-pub const IDEMPOTENCE: &str = "idempotence";
+pub(crate) const IDEMPOTENCE: &str = "idempotence";
 /// Every change of a replica brings it up in the order of states, in one life.
-pub const INFLATION: &str = "inflation";
+pub(crate) const INFLATION: &str = "inflation";
 
 /// One change in so many is sampled.
 const STRIDE: u64 = 5;

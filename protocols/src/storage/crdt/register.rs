@@ -65,7 +65,7 @@ impl DataType for LwwRegister {
 }
 
 /// All writes stay that no later one had seen (Almeida et al., 2018, section 7.4).
-pub type MvRegister = Causal<DotFun<u64>>;
+pub(crate) type MvRegister = Causal<DotFun<u64>>;
 
 /// A write, and those that it overwrites.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]

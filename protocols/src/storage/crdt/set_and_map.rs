@@ -10,10 +10,10 @@ use super::data_type::{DataType, Origin, WORD};
 use crate::problem::replicated_data::{Action, Dot, Item, Update, Value};
 
 /// A set without tombstones in which additions win.
-pub type OrSet = Causal<DotMap<u32, DotSet>>;
+pub(crate) type OrSet = Causal<DotMap<u32, DotSet>>;
 
 /// A map from keys to such sets.
-pub type OrMap = Causal<DotMap<u32, DotMap<u32, DotSet>>>;
+pub(crate) type OrMap = Causal<DotMap<u32, DotMap<u32, DotSet>>>;
 
 /// An update of items, and the dots that it removes.
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]

@@ -4,9 +4,11 @@ use sim_core::id::{ClientId, NodeId, NodeSet, OpId};
 use sim_core::message::{Lie, Message as _};
 use sim_core::test_cluster::TestCluster;
 
-use super::{
-    Config, Crdt, Data, DataType, Message, MvRegister, OrMap, OrSet, Origin, Rga, Sync, Timer, Type,
-};
+use super::data_type::DataType;
+use super::register::MvRegister;
+use super::set_and_map::{OrMap, OrSet};
+use super::text::Rga;
+use super::{Config, Crdt, Data, Message, Origin, Sync, Timer, Type};
 use crate::problem::replicated_data::{Dot, Item, Patch, Request, Update, Value};
 
 /// A replica of one type, by itself.

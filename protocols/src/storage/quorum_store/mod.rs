@@ -36,7 +36,7 @@ mod tests;
 
 pub use config::{Claim, Config, CoordinatedBy, Hints, ReadRepair, Versions};
 pub use message::{Cause, Message, Record};
-pub use version::{Siblings, Vector, Version, Versioned};
+pub use version::{Siblings, Vector};
 
 use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::NoInvariants;

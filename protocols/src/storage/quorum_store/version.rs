@@ -53,7 +53,7 @@ impl Vector {
 
 /// How new a value is.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub enum Version {
+pub(crate) enum Version {
     /// One number: the greater the newer, see [`crate::problem::register::version`].
     Stamp(u64),
     /// What its writer knew.
@@ -62,7 +62,7 @@ pub enum Version {
 
 /// A value and how new it is.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
-pub struct Versioned {
+pub(crate) struct Versioned {
     /// The value.
     pub value: Value,
     /// How new it is.

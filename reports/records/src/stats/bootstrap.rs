@@ -9,7 +9,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 
 /// How many resamples an interval is read from.
-pub const BOOTSTRAP_RESAMPLES: usize = 1000;
+pub(crate) const BOOTSTRAP_RESAMPLES: usize = 1000;
 
 /// The generator's key: any constant would do, but it must never change.
 const KEY: [u8; 32] = *b"synod reports: bootstrap of mean";
@@ -26,7 +26,7 @@ pub struct Mean {
 /// The mean of `sample` with the percentile-method bootstrap interval; `None` for an empty sample.
 ///
 /// Deterministic: the same sample in the same order gives the same bits. Costs
-/// [`BOOTSTRAP_RESAMPLES`] passes over the sample unless all its values are equal.
+/// `BOOTSTRAP_RESAMPLES` passes over the sample unless all its values are equal.
 pub fn bootstrap_mean(sample: &[f64]) -> Option<Mean> {
     bootstrap_mean_at(sample, Confidence::USUAL)
 }

@@ -47,7 +47,7 @@ impl Histogram {
     }
 
     /// Counts a value; what is below zero counts as zero.
-    pub fn record_value(&mut self, value: f64) {
+    pub(crate) fn record_value(&mut self, value: f64) {
         self.record((value * 1e6 + 0.5) as u64);
     }
 

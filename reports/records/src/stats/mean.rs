@@ -2,14 +2,11 @@
 
 use super::bootstrap::mean;
 use super::moments::Moments;
-use super::{Confidence, Interval, LEVEL, MeanShare};
+use super::{Confidence, Interval, MeanShare};
 
 /// The fewest values whose mean decides anything, unless they are hits and misses: in fewer runs another kind
 /// of run may be more than 14 % of all, and none was seen.
 pub const ALIKE_NEEDED: usize = 20;
-
-/// From so many values on [`bootstrap_mean`](super::bootstrap_mean) is wide enough.
-pub const BOOTSTRAP_NEEDED: usize = 50;
 
 /// What ratios are called that may exceed 1.
 const UNBOUNDED: [&str; 3] = ["_per_", "_distance_", "contraction_"];
@@ -43,7 +40,7 @@ pub fn is_share(metric: &str) -> bool {
 ///
 /// - Hits and misses have the exact interval of Clopper and Pearson, which is cautious as well.
 /// - Others have one that allows for their skewness, from six values on. Equal values have none: all that is
-///   known is that other values are rare ([`others_at_most`]).
+///   known is that other values are rare.
 /// - Shares ([`is_share`]) have a cautious one beside it ([`MeanShare`]).
 pub fn metric_mean(metric: &str, sample: &[f64]) -> Option<MetricMean> {
     metric_mean_at(metric, sample, Confidence::USUAL)
@@ -82,12 +79,6 @@ pub fn alike(sample: &[f64]) -> Option<f64> {
     Moments::of(sample.iter().copied()).alike()
 }
 
-/// In what share of all runs another value comes at most, if `runs` had the same one: with a
-/// greater share they would have shown it with a probability of 95 %.
-pub fn others_at_most(runs: usize) -> f64 {
-    1.0 - libm::pow(1.0 - LEVEL, 1.0 / runs as f64)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -107,8 +98,6 @@ mod tests {
         assert_eq!(hits.cautious, Some(hits.interval));
         let lo = hits.interval.lo.expect("an end");
         assert!((lo - 0.929).abs() < 1e-3 && hits.interval.hi == Some(1.0), "{lo}");
-        assert!((others_at_most(20) - 0.139).abs() < 5e-4);
-        assert!((others_at_most(299) - 0.01).abs() < 5e-5);
     }
 
     /// 400 runs that all give about 0.06 %, and none above 0.18 %.

@@ -56,7 +56,7 @@ impl MeanShare {
     }
 
     /// Whether every value is 0 or 1.
-    pub const fn are_hits_and_misses(&self) -> bool {
+    pub(crate) const fn are_hits_and_misses(&self) -> bool {
         self.parts == 0
     }
 

@@ -24,21 +24,18 @@ mod paired;
 mod regression;
 mod survival;
 
-pub use bootstrap::{BOOTSTRAP_RESAMPLES, Mean, bootstrap_mean};
+pub use bootstrap::{Mean, bootstrap_mean};
 pub use censored::{CensoredSample, Observation, Step};
 pub use confidence::Confidence;
 pub use histogram::{Bucket, CensoredHistogram, Histogram, Median};
 pub use hypergeometric::at_least_of_draw;
-pub use mean::{
-    ALIKE_NEEDED, BOOTSTRAP_NEEDED, MetricMean, alike, is_share, metric_mean, metric_mean_at,
-    others_at_most,
-};
+pub use mean::{ALIKE_NEEDED, MetricMean, alike, is_share, metric_mean, metric_mean_at};
 pub use mean_share::MeanShare;
 pub use paired::{Compared, Difference, PAIRED_RESAMPLES, holm, paired_difference};
 pub use proportion::{Proportion, percent};
 pub use quantile::{
-    Estimate, TooFew, is_supported, middle_of, order_statistic_ranks, percentile,
-    percentile_with_interval, sample_enclosing, sample_needed,
+    Estimate, TooFew, is_supported, middle_of, percentile, percentile_with_interval,
+    sample_enclosing, sample_needed,
 };
 pub use regression::{Line, normal_mean};
 pub use survival::Survival;

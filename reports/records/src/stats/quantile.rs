@@ -53,7 +53,7 @@ pub fn sample_needed(q: f64) -> usize {
 }
 
 /// The smallest sample of which two order statistics enclose quantile `q` of the population, as
-/// [`order_statistic_ranks`] has it: `qⁿ ≤ 0.025` (for `q < ½`, `(1−q)ⁿ ≤ 0.025`).
+/// `order_statistic_ranks` has it: `qⁿ ≤ 0.025` (for `q < ½`, `(1−q)ⁿ ≤ 0.025`).
 ///
 /// `q` must lie strictly between 0 and 1.
 ///
@@ -124,7 +124,7 @@ pub(crate) fn rank(n: usize, q: f64) -> usize {
 ///
 /// Exact for continuous populations and conservative for others. A side for which even the extreme
 /// of the sample leaves more than 2.5 % is `None`.
-pub fn order_statistic_ranks(n: usize, q: f64) -> (Option<usize>, Option<usize>) {
+pub(crate) fn order_statistic_ranks(n: usize, q: f64) -> (Option<usize>, Option<usize>) {
     ranks_at(n, q, (1.0 - super::LEVEL) / 2.0)
 }
 

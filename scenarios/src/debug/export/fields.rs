@@ -12,7 +12,7 @@ const EXACT: u64 = 1 << 53;
 
 /// The fields of a message. A struct or a variant has its name under `is`; a variant around a struct of the
 /// same name is that struct.
-pub fn fields(text: &str) -> Json {
+pub(crate) fn fields(text: &str) -> Json {
     let mut parser = Parser { text, at: 0 };
     let value = parser.value(0);
     if parser.rest().trim().is_empty() { value } else { json!(text) }

@@ -14,7 +14,7 @@ use crate::debug::export::witness::story;
 use crate::team::names::Names;
 
 /// Mermaid refuses longer texts (`maxTextSize` in its configuration).
-pub const MOST_CHARACTERS: usize = 50_000;
+pub(crate) const MOST_CHARACTERS: usize = 50_000;
 
 /// The characters of a message that are shown.
 const LABEL: usize = 80;
@@ -25,7 +25,8 @@ const LABEL: usize = 80;
 ///
 /// # Errors
 /// When the text would be longer than [`MOST_CHARACTERS`].
-pub fn mermaid(view: &TraceSelection<'_>) -> Result<String, Error> {
+#[cfg(test)]
+pub(crate) fn mermaid(view: &TraceSelection<'_>) -> Result<String, Error> {
     with_names(view, &Names::default())
 }
 
@@ -61,19 +62,11 @@ fn diagram(view: &TraceSelection<'_>, noted: &[StepKind], names: &Names) -> Resu
     Ok(text)
 }
 
-/// The events that led to the first violation of a run, or to its end if there is none.
-///
-/// # Errors
-/// None, as long as so few steps make no more than [`MOST_CHARACTERS`].
-pub fn violation(trace: &Trace) -> Result<String, Error> {
-    told(trace, None)
-}
-
 /// The same of a run whose outcome says when the violation was seen.
 ///
 /// # Errors
 /// As [`violation`].
-pub fn failure(outcome: &Outcome, trace: &Trace) -> Result<String, Error> {
+pub(crate) fn failure(outcome: &Outcome, trace: &Trace) -> Result<String, Error> {
     told(trace, outcome.first_violation().map(|breach| breach.at))
 }
 

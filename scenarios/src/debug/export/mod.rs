@@ -3,11 +3,11 @@
 pub mod past;
 pub mod witness;
 pub mod space_time;
-pub mod text;
+pub(crate) mod text;
 pub mod fields;
 pub mod ndjson;
 pub mod mermaid;
-pub mod shiviz;
+pub(crate) mod shiviz;
 pub mod perfetto;
 pub mod schedule;
 pub mod history;
@@ -25,7 +25,7 @@ pub use records::messages as message;
 ///
 /// Formats that connect steps need those in between even where only some are shown.
 #[derive(Debug)]
-pub struct TraceSelection<'a> {
+pub(crate) struct TraceSelection<'a> {
     /// Every step of the run, in order.
     pub steps: &'a [Step],
     /// The places of the steps that are shown.
@@ -36,18 +36,18 @@ pub struct TraceSelection<'a> {
 
 impl<'a> TraceSelection<'a> {
     /// Shows the steps that are wanted.
-    pub fn new(steps: &'a [Step], wanted: impl Fn(usize, &Step) -> bool) -> Self {
+    pub(crate) fn new(steps: &'a [Step], wanted: impl Fn(usize, &Step) -> bool) -> Self {
         let places = steps.iter().enumerate().filter(|(place, step)| wanted(*place, step));
         Self { steps, shown: places.map(|(place, _)| place).collect(), messages: messages(steps) }
     }
 
     /// The steps that are shown, in order.
-    pub fn shown(&self) -> impl Iterator<Item = &'a Step> + '_ {
+    pub(crate) fn shown(&self) -> impl Iterator<Item = &'a Step> + '_ {
         self.shown.iter().map(|place| &self.steps[*place])
     }
 
     /// Whether the step at a place is there and shown.
-    pub fn shows(&self, place: Option<usize>) -> bool {
+    pub(crate) fn shows(&self, place: Option<usize>) -> bool {
         place.is_some_and(|place| self.shown.contains(&place))
     }
 }

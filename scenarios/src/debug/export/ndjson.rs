@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use serde_json::{Value as Json, json};
 use sim_core::trace::{Step, StepKind};
 
-use super::TraceSelection;
 use super::fields::fields;
 
 /// A step as an object; `at_ms` is in milliseconds of virtual time. Where it is about a message,
 /// `from` and `to` are its ends, and `sent` is the event in which it was sent. `fields` has what the text in
 /// `what` consists of.
-pub fn object(step: &Step) -> Json {
+pub(crate) fn object(step: &Step) -> Json {
     let mut object = without_fields(step);
     if let Some(fields) = fields_of(step) {
         object["fields"] = fields;
@@ -82,7 +81,8 @@ impl Lines {
 }
 
 /// A line per step that is shown.
-pub fn ndjson(view: &TraceSelection<'_>) -> String {
+#[cfg(test)]
+pub(crate) fn ndjson(view: &super::TraceSelection<'_>) -> String {
     let mut lines = Lines::default();
     view.shown().map(|step| lines.line(step) + "\n").collect()
 }

@@ -9,7 +9,7 @@ use crate::debug::export::message::messages;
 
 /// The places of the steps of an event and of all that happened before it: what caused it, what
 /// the nodes concerned had seen until then, and so on. Empty if there is no such event.
-pub fn causal_past(steps: &[Step], event: u64) -> BTreeSet<usize> {
+pub(crate) fn causal_past(steps: &[Step], event: u64) -> BTreeSet<usize> {
     let Some(last) = steps.iter().rposition(|step| step.event == event) else {
         return BTreeSet::new();
     };

@@ -18,13 +18,15 @@ const SLICE: u64 = 1_000;
 const ROUNDING: u64 = 2;
 
 /// The document; times are in microseconds.
-pub fn perfetto(view: &TraceSelection<'_>) -> Value {
+#[cfg(test)]
+pub(crate) fn perfetto(view: &TraceSelection<'_>) -> Value {
     json!({ "displayTimeUnit": "ms", "traceEvents": events(view, &Names::default()).collect::<Vec<_>>() })
 }
 
 /// The same as text, with a line for each event, and with what is known of the run. It is never in memory
 /// as a document.
-pub fn text(view: &TraceSelection<'_>, run: &Value) -> String {
+#[cfg(test)]
+pub(crate) fn text(view: &TraceSelection<'_>, run: &Value) -> String {
     with_names(view, run, &Names::default())
 }
 

@@ -9,7 +9,7 @@ use crate::load::question::plain_words;
 
 /// What a page is about.
 #[derive(Clone, Copy, Debug)]
-pub struct Page<'a> {
+pub(crate) struct Page<'a> {
     /// The name of the scenario.
     pub scenario: &'a str,
     /// What the scenario asks, if it says so.
@@ -23,7 +23,7 @@ pub struct Page<'a> {
 }
 
 /// The page: what the problem and its protocol tell, what struck, and what it cost.
-pub fn record(page: &Page<'_>, sections: &[Section]) -> String {
+pub(crate) fn record(page: &Page<'_>, sections: &[Section]) -> String {
     let outcome = page.outcome;
     let mut text = format!("# Decision record: {}\n\n", cell(page.scenario));
     if let Some(title) = page.title {

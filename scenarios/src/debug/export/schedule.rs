@@ -7,7 +7,7 @@ use crate::debug::shrink::in_toml;
 
 /// An `[[fault]]` entry for each strike that was drawn, in the order of the schedule; nothing for a
 /// run in which nothing struck.
-pub fn schedule(trace: &Trace) -> String {
+pub(crate) fn schedule(trace: &Trace) -> String {
     let entries =
         trace.schedule.iter().filter_map(|strike| serde_json::to_value(&strike.spec).ok());
     let entries: Vec<Json> = entries.collect();

@@ -7,7 +7,7 @@ use crate::debug::export::TraceSelection;
 
 /// The expression with which `ShiViz` parses a log, without anchors. It stands above the log, and an empty line
 /// between them.
-pub const PARSER: &str = r"(?<host>\S+) (?<clock>\{[^}]*\}) (?<event>.*)";
+pub(crate) const PARSER: &str = r"(?<host>\S+) (?<clock>\{[^}]*\}) (?<event>.*)";
 
 /// The host of what happens at no node: the network, the schedule, the judges.
 const WORLD: &str = "world";
@@ -18,7 +18,7 @@ type Clock = BTreeMap<String, u64>;
 /// parse those after the empty one.
 ///
 /// A clock counts the steps that are shown, but knows of what passed through those that are not.
-pub fn shiviz(view: &TraceSelection<'_>) -> String {
+pub(crate) fn shiviz(view: &TraceSelection<'_>) -> String {
     let mut log = format!("{PARSER}\n\n");
     for (place, clock) in clocks(view).into_iter().enumerate() {
         if view.shows(Some(place)) {

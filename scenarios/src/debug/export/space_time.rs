@@ -22,7 +22,7 @@ use crate::load::label::with_names;
 use crate::load::point::Point;
 
 /// The most steps of a run that are shown: some 200,000 messages.
-pub const MOST_STEPS: usize = 650_000;
+pub(crate) const MOST_STEPS: usize = 650_000;
 
 /// The most characters of a witness above the diagram.
 const MOST_OF_WITNESS: usize = 400;
@@ -35,7 +35,7 @@ const STATE_BYTES: u64 = 32 << 20;
 const LEAST_STATES: u64 = 20;
 
 /// A run to be shown.
-pub struct Run<'a> {
+pub(crate) struct Run<'a> {
     /// Its point.
     pub point: &'a Point,
     /// What it showed.
@@ -115,7 +115,7 @@ type Change = (String, Option<String>, String);
 
 impl Run<'_> {
     /// The run as JSON, or so many of its steps around what matters.
-    pub fn document(&self, most: usize) -> String {
+    pub(crate) fn document(&self, most: usize) -> String {
         let mut account = Account::of(self.point, self.outcome, &self.trace.steps);
         if let Some(violation) = self.outcome.first_violation() {
             let witness = with_names(self.point, &with_plain_sets(&violation.witness));

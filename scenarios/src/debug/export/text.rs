@@ -1,7 +1,5 @@
 //! A trace as text: a line per step.
 
-use crate::debug::export::TraceSelection;
-
 /// What the columns and marks mean.
 pub(crate) const LEGEND: &str = "\
 seconds      event  cause node what
@@ -9,7 +7,8 @@ seconds      event  cause node what
   ~ altered   # fault   ✗ violation";
 
 /// The lines of a trace, after a legend; how many of how many they are where some are left out.
-pub fn lines<'a>(view: &'a TraceSelection<'_>) -> impl Iterator<Item = String> + 'a {
+#[cfg(test)]
+pub(crate) fn lines<'a>(view: &'a super::TraceSelection<'_>) -> impl Iterator<Item = String> + 'a {
     let (shown, all) = (view.shown.len(), view.steps.len());
     let steps = view.shown().map(ToString::to_string);
     std::iter::once(LEGEND.to_owned()).chain(steps).chain(count(shown, all))

@@ -21,7 +21,7 @@ const MOST_OF_ONE: usize = 3;
 
 /// The places of the steps that a witness names: the requests and answers of an operation such as
 /// `c2.62`, and what happened at a time such as `3.19767364 s`.
-pub fn named(steps: &[Step], witness: &str) -> BTreeSet<usize> {
+pub(crate) fn named(steps: &[Step], witness: &str) -> BTreeSet<usize> {
     let (words, operations) = (words(witness), operations(witness));
     let times: BTreeSet<Time> =
         words.windows(2).filter(|pair| pair[1] == "s").filter_map(|pair| time(pair[0])).collect();
@@ -98,7 +98,7 @@ const MOST_BEFORE: usize = 8;
 
 /// The places of the steps that tell how a violation came about: those that its witness names, the
 /// messages that led to them, and the faults and leaders until then. `seen` is when it was found.
-pub fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
+pub(crate) fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
     if steps.is_empty() {
         return BTreeSet::new();
     }

@@ -42,9 +42,10 @@ pub use failure::Failure;
 pub(crate) use failure::{expected_at, judged};
 pub use limit::Limit;
 pub(crate) use schedule::aimed;
-pub use trial::SEEDS_OF_A_TRY;
+pub(crate) use trial::SEEDS_OF_A_TRY;
 pub(crate) use written::{Source, Unwritten, draft, in_words, kept_point, regression};
-pub use written::{file_of, headline, in_toml, regression_test, sentence, written};
+pub use written::{file_of, headline, sentence, written};
+pub(crate) use written::{in_toml, regression_test};
 
 /// A scenario, and the run of it that fails.
 #[derive(Clone, Debug)]
@@ -62,7 +63,7 @@ pub struct Case {
     /// The events until the failure.
     pub events: u64,
     /// When it failed.
-    pub failed_at: Time,
+    pub(crate) failed_at: Time,
     /// The operations that clients asked for.
     pub operations: u64,
     /// The value of the metric whose limit was missed.
@@ -91,10 +92,10 @@ impl Case {
 }
 
 /// The seeds that smaller scenarios are tried on unless others are named.
-pub const OTHERS: Seeds = Seeds::Range(0, 50);
+pub(crate) const OTHERS: Seeds = Seeds::Range(0, 50);
 
 /// How many smaller scenarios are tried unless another number is given.
-pub const MOST_TRIES: u64 = 5_000;
+pub(crate) const MOST_TRIES: u64 = 5_000;
 
 /// What is to be shrunk, and how far one may go.
 pub struct Task<'a> {
@@ -250,7 +251,7 @@ pub(crate) fn under(
 ///
 /// # Errors
 /// When the system gives no threads.
-pub fn on_threads(
+pub(crate) fn on_threads(
     task: &Task<'_>,
     jobs: usize,
     progress: &(dyn Fn(&Case, u64) + Sync),

@@ -23,7 +23,7 @@ const FEW_SEEDS: u64 = 12;
 const SEEDS_OF_A_PROGRAM: u64 = 3;
 
 /// The runs that a candidate takes at most: those of the other seeds, of the task and of the best case.
-pub const SEEDS_OF_A_TRY: u64 = FEW_SEEDS + 2;
+pub(crate) const SEEDS_OF_A_TRY: u64 = FEW_SEEDS + 2;
 
 /// How many events a smaller case may have.
 #[derive(Clone, Copy)]

@@ -148,7 +148,12 @@ fn seeds_of_test(point: &Point, first: u64) -> Seeds {
 }
 
 /// The smallest case as a test. It fails as long as the failure is there, or, if that is `known`, when it is gone.
-pub fn regression_test(point: &Point, seed: u64, shrunk: &Shrunk, known: Option<&str>) -> String {
+pub(crate) fn regression_test(
+    point: &Point,
+    seed: u64,
+    shrunk: &Shrunk,
+    known: Option<&str>,
+) -> String {
     regression(point, seed, shrunk, known).copy()
 }
 
@@ -388,7 +393,7 @@ const ORDER: [&str; 28] = [
 ];
 
 /// A key of a scenario with its value, as its file has them.
-pub fn in_toml(key: &str, value: &Json) -> String {
+pub(crate) fn in_toml(key: &str, value: &Json) -> String {
     let text = toml::to_string(&json!({ key: value }));
     text.unwrap_or_else(|error| format!("# {key} cannot be written: {error}\n"))
 }

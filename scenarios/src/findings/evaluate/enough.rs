@@ -8,7 +8,7 @@ use crate::load::expect::{Claim, Expectation, Share, Stat};
 const MOST: u64 = 1 << 20;
 
 /// The limits that so many seeds cannot decide, each with how many it needs.
-pub fn undecidable(expectations: &[Expectation], seeds: u64) -> Vec<(&Expectation, u64)> {
+pub(crate) fn undecidable(expectations: &[Expectation], seeds: u64) -> Vec<(&Expectation, u64)> {
     let needed = expectations.iter().map(|it| (it, needed(&it.claim)));
     needed.filter(|(_, needed)| *needed > seeds).collect()
 }

@@ -50,13 +50,6 @@ pub(crate) fn is_observed(history: &[Recorded]) -> bool {
 }
 
 impl Object {
-    pub(crate) fn of_model(model: Model) -> Self {
-        MODELS
-            .into_iter()
-            .find(|(_, known)| *known == model)
-            .map_or(Self::Register, |(object, _)| object)
-    }
-
     pub(crate) fn model(self) -> Option<Model> {
         MODELS.into_iter().find(|(object, _)| *object == self).map(|(_, model)| model)
     }

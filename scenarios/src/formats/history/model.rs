@@ -7,7 +7,7 @@ use super::value::Value;
 /// What a history is a history of.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[cfg_attr(feature = "command-line", derive(clap::ValueEnum))]
-pub enum Model {
+pub(crate) enum Model {
     /// A value that is read, written, and compared and set.
     Register,
     /// Such a value, or a string that grows, under each key.
@@ -22,7 +22,7 @@ pub enum Model {
 
 /// What a client asked for.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Call {
+pub(crate) struct Call {
     /// What is to be done.
     pub verb: Verb,
     /// With which of several objects; nil if there is one.
@@ -33,7 +33,7 @@ pub struct Call {
 
 /// What is done with an object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Verb {
+pub(crate) enum Verb {
     /// Finds its value.
     Read,
     /// Replaces it.
@@ -52,7 +52,7 @@ pub enum Verb {
 
 impl Verb {
     /// The verbs by the names that recorded histories have for them.
-    pub const NAMES: [(&str, Self); 17] = [
+    pub(crate) const NAMES: [(&str, Self); 17] = [
         ("read", Self::Read),
         ("get", Self::Read),
         ("write", Self::Write),

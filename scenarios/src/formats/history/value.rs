@@ -9,7 +9,7 @@ use crate::formats::input::DEEPEST;
 
 /// A value.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Debug)]
-pub enum Value {
+pub(crate) enum Value {
     /// Nothing.
     Nil,
     /// True or false.
@@ -44,7 +44,7 @@ impl<'a> Numbers<'a> {
 
 impl Value {
     /// The text of a word or a string.
-    pub fn name(&self) -> Option<&str> {
+    pub(crate) fn name(&self) -> Option<&str> {
         match self {
             Self::Word(name) | Self::Text(name) => Some(name),
             _ => None,
@@ -52,7 +52,7 @@ impl Value {
     }
 
     /// What a map has under a name.
-    pub fn get(&self, name: &str) -> Option<&Self> {
+    pub(crate) fn get(&self, name: &str) -> Option<&Self> {
         let Self::Map(pairs) = self else { return None };
         pairs.iter().find(|(key, _)| key.name() == Some(name)).map(|(_, value)| value)
     }
@@ -81,7 +81,7 @@ impl Value {
     }
 
     /// The value that JSON writes so.
-    pub fn of_json(json: &Json) -> Self {
+    pub(crate) fn of_json(json: &Json) -> Self {
         match json {
             Json::Null => Self::Nil,
             Json::Bool(truth) => Self::Bool(*truth),
@@ -116,19 +116,19 @@ impl fmt::Display for Value {
 }
 
 /// A reader of EDN (github.com/edn-format/edn).
-pub struct Reader<'a> {
+pub(crate) struct Reader<'a> {
     text: &'a str,
     at: usize,
 }
 
 impl<'a> Reader<'a> {
     /// A reader of this text.
-    pub const fn new(text: &'a str) -> Self {
+    pub(crate) const fn new(text: &'a str) -> Self {
         Self { text, at: 0 }
     }
 
     /// How many bytes were read.
-    pub const fn place(&self) -> usize {
+    pub(crate) const fn place(&self) -> usize {
         self.at
     }
 
@@ -136,7 +136,7 @@ impl<'a> Reader<'a> {
     ///
     /// # Errors
     /// What is wrong where the reader stands.
-    pub fn read(&mut self) -> Result<Option<Value>, String> {
+    pub(crate) fn read(&mut self) -> Result<Option<Value>, String> {
         self.value(0)
     }
 

@@ -235,7 +235,8 @@ pub(super) fn letters(place: &str) -> String {
 ///
 /// # Errors
 /// The line on which one is missing or is no number, or on which the column should be.
-pub fn numbers(text: &str, column: &str) -> Result<Vec<(usize, f64)>, Wrong> {
+#[cfg(test)]
+pub(crate) fn numbers(text: &str, column: &str) -> Result<Vec<(usize, f64)>, Wrong> {
     numbers_of(&Input::new(text), column, false).map(|(numbers, _)| numbers)
 }
 

@@ -30,7 +30,7 @@ const LONGEST_CHAIN: usize = 16;
 
 /// The files that extend each other, the first one first, and what people should know of them.
 #[derive(Clone, Debug, Default)]
-pub struct Chain {
+pub(crate) struct Chain {
     /// How people refer to each file.
     pub files: Vec<String>,
     /// Lists that were replaced, a line for each.
@@ -55,7 +55,7 @@ pub(crate) struct Context<'a> {
 ///
 /// # Errors
 /// When a file cannot be read or is no TOML, or they extend each other in a circle or too long a chain.
-pub fn extended(
+pub(crate) fn extended(
     found: Found,
     sources: &mut Sources,
     chain: &mut Chain,
@@ -315,7 +315,11 @@ fn ended_axes(base: &Settings, own: &Settings, sources: &Sources) -> Vec<(String
 }
 
 /// Gives settings with two names their stored one, and refuses those that have both.
-pub fn unify_names(document: &mut Settings, sources: &Sources, errors: &mut Vec<Diagnostic>) {
+pub(crate) fn unify_names(
+    document: &mut Settings,
+    sources: &Sources,
+    errors: &mut Vec<Diagnostic>,
+) {
     for twice in unify(document) {
         let ((current, stored), (here, there)) = (twice.names, twice.places);
         let title = format!("`{current}` is written twice");

@@ -14,7 +14,6 @@ use crate::base::document::{
 };
 use crate::base::edit::Edit;
 use crate::base::registry;
-use crate::base::setting_names::stored;
 use crate::base::sources::Sources;
 use crate::load::catalog::Find;
 use crate::load::defaults::NEWEST;
@@ -122,7 +121,7 @@ pub(super) fn expand_limits(draft: &mut Draft<Context<'_>>) -> Step {
 }
 
 /// Lays the profile of this name over the document.
-pub fn apply_profile(
+pub(crate) fn apply_profile(
     root: &mut Settings,
     wanted: Option<&str>,
     sources: &mut Sources,
@@ -157,16 +156,6 @@ pub fn apply_profile(
     *root = merge(std::mem::replace(root, Settings::empty()), profile);
     form::hand_down(root);
     append(root, errors);
-}
-
-/// Lays a `--set key=value` over the document.
-pub fn apply_set(
-    root: &mut Settings,
-    argument: &str,
-    sources: &mut Sources,
-    errors: &mut Vec<Diagnostic>,
-) {
-    apply_edit(root, &argument.into(), sources, errors);
 }
 
 pub(crate) fn apply_edit(
@@ -205,11 +194,6 @@ pub(crate) fn apply_edit(
     }
     unify_names(root, sources, errors);
     append(root, errors);
-}
-
-/// The path that a `--set key=value` sets.
-pub fn key_of(argument: &str) -> &str {
-    stored(argument.split_once('=').map_or(argument, |(key, _)| key).trim())
 }
 
 /// Of several protocols, leaves those of some kinds: of `[[protocol]]` tables, and of an axis over

@@ -110,7 +110,7 @@ struct Keys {
 }
 
 /// What may be written in an `[[expect]]`.
-pub fn schema(generator: &mut SchemaGenerator) -> Schema {
+pub(crate) fn schema(generator: &mut SchemaGenerator) -> Schema {
     let mut schema = Keys::json_schema(generator);
     if let Some(keys) = schema.get_mut("properties").and_then(Json::as_object_mut) {
         let what = "Settings, by path, of the points to which the expectation applies; `protocol.kind` can be \
@@ -131,7 +131,7 @@ pub fn schema(generator: &mut SchemaGenerator) -> Schema {
 ///
 /// # Errors
 /// What is wrong with it, at its place in `root`.
-pub fn read(
+pub(crate) fn read(
     settings: &Settings,
     index: usize,
     (axes, points): (&[Axis], &[Point]),

@@ -77,7 +77,7 @@ fn of_source(shown: &str, text: &str, sources: &mut Sources) -> Result<Scenario,
 
 /// The text of a scenario without the keys that are not known here, and these keys. A text with all
 /// defaults that a newer build wrote has such keys, and runs without them as it did before they were.
-pub fn known(text: &str) -> (String, Vec<String>) {
+pub(crate) fn known(text: &str) -> (String, Vec<String>) {
     let (mut text, mut unknown) = (text.to_owned(), Vec::new());
     loop {
         let mut sources = Sources::default();

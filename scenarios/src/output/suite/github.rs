@@ -13,13 +13,14 @@ use std::path::{Component, Path, PathBuf};
 use super::{Case, Suite, Worded, Wording};
 
 /// Failures that get an annotation of their own; one more says how many are left.
-pub const MOST_ANNOTATIONS: usize = 9;
+pub(crate) const MOST_ANNOTATIONS: usize = 9;
 
 /// The size of a summary that GitHub still shows, in bytes.
-pub const LARGEST_SUMMARY: usize = 1 << 20;
+pub(crate) const LARGEST_SUMMARY: usize = 1 << 20;
 
 /// The annotations: one for each failing case, up to [`MOST_ANNOTATIONS`].
-pub fn annotations(suites: &[Suite]) -> Vec<String> {
+#[cfg(test)]
+pub(crate) fn annotations(suites: &[Suite]) -> Vec<String> {
     worded_annotations(suites, &[])
 }
 
@@ -87,7 +88,8 @@ fn property(text: &str) -> String {
 
 /// The summary of the job in Markdown, of at most `room` bytes: a row for each scenario, then what
 /// failed, then a diagram of the first failure. What does not fit is left out, and that is said.
-pub fn summary(suites: &[Suite], diagram: Option<&str>, room: usize) -> String {
+#[cfg(test)]
+pub(crate) fn summary(suites: &[Suite], diagram: Option<&str>, room: usize) -> String {
     worded_summary(suites, &[], diagram, room)
 }
 

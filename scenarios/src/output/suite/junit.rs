@@ -18,7 +18,8 @@ const MOST_PASSING: usize = 1_000;
 ///
 /// # Errors
 /// When it cannot be put together, which would be a mistake of this program.
-pub fn document(suites: &[Suite]) -> Result<String, Error> {
+#[cfg(test)]
+pub(crate) fn document(suites: &[Suite]) -> Result<String, Error> {
     report(suites, &[], true)
 }
 
@@ -144,7 +145,7 @@ fn write_case(
 }
 
 /// The seeds of a case, for people.
-pub fn seeds(case: &Case) -> String {
+pub(crate) fn seeds(case: &Case) -> String {
     case.seeds.iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
 }
 

@@ -1,5 +1,6 @@
 //! Histories whose verdicts are known, and a hundred thousand small ones checked three ways.
 
+use super::collections::{Lock, LockOp, Queue, QueueOp, QueueResult, Set, SetOp};
 use super::specification::Access;
 use super::*;
 use crate::values::digest::Digest;

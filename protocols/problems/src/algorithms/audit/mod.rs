@@ -3,8 +3,7 @@
 //! The tree, its hashes (a leaf and an inner node hash under different prefixes, so that neither can
 //! be passed off as the other) and both proofs are those of RFC 6962, sections 2.1 to 2.1.3; how a
 //! proof is verified without the tree is RFC 9162, sections 2.1.3.2 and 2.1.4.2. The hash is
-//! SHA-256. Beside it a plain hash chain, whose end is the whole log's digest: as strong against
-//! alteration, and without short proofs.
+//! SHA-256.
 
 mod proof;
 #[cfg(test)]
@@ -30,18 +29,13 @@ pub fn leaf(entry: &[u8]) -> Hash {
 }
 
 /// The hash of an inner node with these children.
-pub fn node(left: &Hash, right: &Hash) -> Hash {
+pub(crate) fn node(left: &Hash, right: &Hash) -> Hash {
     Sha256::new().chain_update([NODE]).chain_update(left).chain_update(right).finalize().into()
 }
 
 /// The root of the tree without entries.
-pub fn empty() -> Hash {
+pub(crate) fn empty() -> Hash {
     Sha256::digest([]).into()
-}
-
-/// The end of the hash chain over these leaves: each link hashes what came before and its leaf.
-pub fn chain(leaves: &[Hash]) -> Hash {
-    leaves.iter().fold(empty(), |end, leaf| node(&end, leaf))
 }
 
 /// The greatest power of two below `n`; `n` is at least 2.

@@ -164,15 +164,3 @@ fn a_log_that_was_altered_cut_or_reordered_begins_with_none_that_was_seen_before
     }
     refuses(leaves[..OLD - 1].to_vec());
 }
-
-#[test]
-fn the_end_of_a_chain_tells_every_change() {
-    let leaves = tree(9).leaves().to_vec();
-    let end = chain(&leaves);
-    assert_ne!(end, chain(&leaves[..8]));
-    for at in 0..leaves.len() {
-        let mut altered = leaves.clone();
-        altered[at] = flipped(&altered[at]);
-        assert_ne!(end, chain(&altered));
-    }
-}

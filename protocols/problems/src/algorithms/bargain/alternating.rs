@@ -12,7 +12,7 @@ use sim_core::rng::Ratio;
 /// How patient the parties are, the first proposer and the other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Patience {
+pub(crate) struct Patience {
     /// What a share is worth to the first proposer a round later.
     pub proposer: Ratio,
     /// What it is worth to the other.
@@ -23,7 +23,7 @@ impl Patience {
     /// The share of the first proposer if there is no last round, as a numerator over a
     /// denominator. `None` if both wait for nothing at no cost, since any split is an equilibrium
     /// then, or if the numbers do not fit 128 bits.
-    pub fn share(self) -> Option<(u128, u128)> {
+    pub(crate) fn share(self) -> Option<(u128, u128)> {
         let wide = |ratio: Ratio| {
             let (part, whole) = ratio.lowest_terms();
             (u128::from(part), u128::from(whole))
@@ -37,7 +37,7 @@ impl Patience {
     /// The share of the first proposer, in thousand-millionths, if the parties have so many rounds
     /// and nothing afterwards: who proposes last takes all, and before that each proposer offers
     /// what is worth to the other as much as to wait. 0 if there is no round.
-    pub fn share_within(self, rounds: u32) -> u32 {
+    pub(crate) fn share_within(self, rounds: u32) -> u32 {
         let patience = [self.proposer, self.responder].map(Ratio::as_f64);
         let mut share = 0.0;
         for left in 1..=rounds {

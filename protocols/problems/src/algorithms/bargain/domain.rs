@@ -4,10 +4,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The most that an outcome can be worth: utilities are per-mille of the best.
-pub const UTILITY_MAX: u32 = 1_000;
+pub(crate) const UTILITY_MAX: u32 = 1_000;
 
 /// The most parties; the product of all gains fits 128 bits.
-pub const PARTIES_MAX: usize = 12;
+pub(crate) const PARTIES_MAX: usize = 12;
 
 /// Finite set of outcomes with the utility of each for each party.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Serialize, Deserialize, JsonSchema)]

@@ -95,7 +95,7 @@ impl Subgames {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::algorithms::bargain::Patience;
+    use crate::algorithms::bargain::alternating::Patience;
 
     /// A pie in so many pieces, each split an outcome: the first party's share goes down the list.
     fn pie(pieces: u32) -> Domain {

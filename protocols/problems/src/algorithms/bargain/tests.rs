@@ -4,6 +4,8 @@
 use proptest::prelude::*;
 use sim_core::rng::Ratio;
 
+use super::alternating::Patience;
+use super::domain::PARTIES_MAX;
 use super::*;
 
 fn domain(outcomes: &[[u32; 2]], disagreement: [u32; 2]) -> Domain {

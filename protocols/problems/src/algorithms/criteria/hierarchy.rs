@@ -46,7 +46,7 @@ impl Priorities {
 }
 
 /// The most criteria that Saaty has a random index for.
-pub const CRITERIA_MAX: usize = 15;
+pub(crate) const CRITERIA_MAX: usize = 15;
 
 /// How much judgements made at random contradict each other (Saaty 1980, table 1.4), from one
 /// criterion on.

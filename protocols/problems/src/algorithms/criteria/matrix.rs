@@ -54,7 +54,7 @@ pub struct Matrix {
 pub const WEIGHTS_MAX: u32 = 10_000;
 
 /// The largest value, above and below 0: floats hold it, and its square, closely enough.
-pub const VALUE_MAX: i64 = 1_000_000_000_000;
+pub(crate) const VALUE_MAX: i64 = 1_000_000_000_000;
 
 impl Matrix {
     /// What is wrong with it: the key and the reason.

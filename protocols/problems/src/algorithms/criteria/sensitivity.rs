@@ -5,7 +5,7 @@
 //! with the smallest change the most critical one. Their closed form holds for sums; here whole
 //! weights are tried in order of their distance, so any method will do and the answer is exact.
 
-use super::matrix::{Criterion, Matrix, Scores};
+use super::matrix::Criterion;
 
 /// A change of one weight.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
@@ -20,19 +20,9 @@ pub struct Change<W = usize> {
     pub winner: W,
 }
 
-/// The smallest change of one weight that changes the winner; of two as large, a decrease goes
+/// The smallest change of one weight that changes what follows from all of them; of two as large, a decrease goes
 /// first, and then the earlier criterion. The other weights stay, so the shares of all change.
 /// `None` if there is none, for weights up to ten times as much as all together.
-pub fn smallest_change(matrix: &Matrix, method: impl Fn(&Matrix) -> Scores) -> Option<Change> {
-    let change = nearest_change(&matrix.criteria, |criteria| {
-        let criteria = criteria.to_vec();
-        method(&Matrix { criteria, alternatives: matrix.alternatives.clone() }).winner()
-    })?;
-    let Change { criterion, from, to, winner } = change;
-    Some(Change { criterion, from, to, winner: winner? })
-}
-
-/// The smallest change of one weight that changes what follows from all of them, in the same order.
 pub fn nearest_change<W: PartialEq>(
     criteria: &[Criterion],
     outcome: impl Fn(&[Criterion]) -> W,

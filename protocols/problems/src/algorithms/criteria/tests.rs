@@ -2,6 +2,7 @@
 
 use proptest::prelude::*;
 
+use super::matrix::VALUE_MAX;
 use super::*;
 
 /// Criteria by weight and direction (`+` or `-`), then the values of each alternative.
@@ -118,6 +119,15 @@ fn what_cannot_be_compared_is_objected_to() {
     assert_eq!(error(matrix(&[(1, '+')], &[&[1, 2]])), Some("alternatives"));
     assert_eq!(error(matrix(&[(1, '+')], &[&[VALUE_MAX + 1]])), Some("alternatives"));
     assert_eq!(error(matrix(&[(1, '+')], &[])), Some("alternatives"));
+}
+
+fn smallest_change(matrix: &Matrix, method: impl Fn(&Matrix) -> Scores) -> Option<Change> {
+    let change = nearest_change(&matrix.criteria, |criteria| {
+        let criteria = criteria.to_vec();
+        method(&Matrix { criteria, alternatives: matrix.alternatives.clone() }).winner()
+    })?;
+    let Change { criterion, from, to, winner } = change;
+    Some(Change { criterion, from, to, winner: winner? })
 }
 
 #[test]

@@ -9,7 +9,7 @@ use super::rule::{ElectionResult, Rule, is_lead_safe};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Approval;
+pub(crate) struct Approval;
 
 impl Approval {
     fn votes(profile: &Profile) -> Vec<i64> {

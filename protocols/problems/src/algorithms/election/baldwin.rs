@@ -14,7 +14,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Baldwin;
+pub(crate) struct Baldwin;
 
 impl Baldwin {
     fn step(pairwise: &Pairwise, left: Options) -> Step {

@@ -15,7 +15,7 @@ use super::rule::{ElectionResult, Rule, is_lead_safe};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Borda;
+pub(crate) struct Borda;
 
 impl Borda {
     fn half_points(profile: &Profile) -> Vec<i64> {

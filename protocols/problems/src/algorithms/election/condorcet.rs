@@ -12,7 +12,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Condorcet;
+pub(crate) struct Condorcet;
 
 impl Rule for Condorcet {
     fn outcome(&self, profile: &Profile) -> ElectionResult {

@@ -17,7 +17,7 @@ use super::rule::{ElectionResult, Rule, has_first_places_of_most};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Coombs;
+pub(crate) struct Coombs;
 
 impl Coombs {
     /// The last places of each option among these, in parts of a ballot.

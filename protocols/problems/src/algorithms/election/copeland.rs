@@ -9,7 +9,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Copeland;
+pub(crate) struct Copeland;
 
 impl Copeland {
     /// The halves of each option if every margin were so much larger (or smaller) for it.

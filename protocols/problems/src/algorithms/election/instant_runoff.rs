@@ -14,7 +14,7 @@ use super::rule::{ElectionResult, Rule, has_first_places_of_most};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct InstantRunoff;
+pub(crate) struct InstantRunoff;
 
 impl InstantRunoff {
     fn step(profile: &Profile, left: Options) -> Step {

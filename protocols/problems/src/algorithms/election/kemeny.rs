@@ -15,7 +15,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Kemeny;
+pub(crate) struct Kemeny;
 
 /// The agreement of the best order of each set of options, by the set's bits.
 struct Best<'a> {

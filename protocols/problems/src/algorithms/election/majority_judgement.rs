@@ -15,7 +15,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// The rule, with grades from 0 to `most`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct MajorityJudgement {
+pub(crate) struct MajorityJudgement {
     /// The best grade.
     pub most: u8,
 }

@@ -12,7 +12,7 @@ use super::rule::{ElectionResult, Rule, is_lead_safe};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Minimax;
+pub(crate) struct Minimax;
 
 impl Minimax {
     fn worst(profile: &Profile, pairwise: &Pairwise) -> Vec<i64> {

@@ -10,7 +10,6 @@
 //! voters.
 
 mod conventions;
-mod jury;
 mod options;
 mod ballot;
 mod pivot;
@@ -51,33 +50,12 @@ mod tests;
 #[cfg(test)]
 mod published;
 
-pub use approval::Approval;
-pub use baldwin::Baldwin;
 pub use ballot::{Ballot, Form, Ranking, Scores, Spoilt};
-pub use borda::Borda;
-pub use condorcet::Condorcet;
 pub use conventions::{Conventions, Equal, Strength, Unranked};
-pub use coombs::Coombs;
-pub use copeland::Copeland;
-pub use instant_runoff::InstantRunoff;
-pub use jury::majority_is_right;
-pub use kemeny::Kemeny;
 pub use kind::Kind;
-pub use majority_judgement::MajorityJudgement;
-pub use minimax::Minimax;
-pub use nanson::Nanson;
 pub use options::{OPTIONS_MAX, Options};
-pub use pairwise::Pairwise;
 pub use pivot::{Pivot, pivot};
-pub use plurality::Plurality;
-pub use profile::{Electorate, Outstanding, Profile, Voter, WEIGHT_MAX};
-pub use ranked_pairs::RankedPairs;
+pub use profile::{Electorate, Outstanding, Profile, Voter};
 pub use rule::{ElectionResult, Rule};
-pub use schulze::Schulze;
-pub use score::Score;
-pub use split_cycle::SplitCycle;
-pub use star::Star;
-pub use threshold::{Base, Threshold};
+pub use threshold::Base;
 pub use tie::Tie;
-pub use turnout::Turnout;
-pub use veto::Veto;

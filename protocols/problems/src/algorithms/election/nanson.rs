@@ -14,7 +14,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Nanson;
+pub(crate) struct Nanson;
 
 impl Nanson {
     fn step(pairwise: &Pairwise, left: Options) -> Step {

@@ -3,6 +3,8 @@
 
 use proptest::prelude::*;
 
+use super::borda::Borda;
+use super::profile::WEIGHT_MAX;
 use super::tests::{options, ranking};
 use super::*;
 

@@ -12,7 +12,7 @@ pub(super) type Widths = [[i128; OPTIONS_MAX]; OPTIONS_MAX];
 
 /// How many prefer each option to each other one.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Pairwise {
+pub(crate) struct Pairwise {
     options: usize,
     strength: Strength,
     preferring: [[i64; OPTIONS_MAX]; OPTIONS_MAX],
@@ -21,7 +21,7 @@ pub struct Pairwise {
 impl Pairwise {
     /// Compares the options of a profile of rankings: a listed option is preferred to those on lower
     /// ranks and, unless the profile is read otherwise, to all that are not listed.
-    pub fn of(profile: &Profile) -> Self {
+    pub(crate) fn of(profile: &Profile) -> Self {
         let conventions = profile.conventions();
         let mut preferring = [[0; OPTIONS_MAX]; OPTIONS_MAX];
         for (ranking, weight) in profile.rankings() {
@@ -42,12 +42,12 @@ impl Pairwise {
     }
 
     /// The weight of those who prefer `one` to `other`.
-    pub const fn preferring(&self, one: usize, other: usize) -> i64 {
+    pub(crate) const fn preferring(&self, one: usize, other: usize) -> i64 {
         self.preferring[one][other]
     }
 
     /// The weight of those who prefer `one` to `other`, less that of those who prefer `other`.
-    pub const fn margin(&self, one: usize, other: usize) -> i64 {
+    pub(crate) const fn margin(&self, one: usize, other: usize) -> i64 {
         self.preferring[one][other] - self.preferring[other][one]
     }
 
@@ -73,12 +73,12 @@ impl Pairwise {
     }
 
     /// The options other than this one.
-    pub fn rivals(&self, option: usize) -> impl Iterator<Item = usize> {
+    pub(crate) fn rivals(&self, option: usize) -> impl Iterator<Item = usize> {
         Options::all(self.options).without(Options::only(option)).iter()
     }
 
     /// The smallest of an option's margins over the others; 0 if there are none.
-    pub fn worst(&self, option: usize) -> i64 {
+    pub(crate) fn worst(&self, option: usize) -> i64 {
         self.rivals(option).map(|rival| self.margin(option, rival)).min().unwrap_or(0)
     }
 
@@ -117,7 +117,7 @@ impl Pairwise {
     }
 
     /// The option that beats every other one by more than this.
-    pub fn beats_all_by_more_than(&self, margin: i64) -> Option<usize> {
+    pub(crate) fn beats_all_by_more_than(&self, margin: i64) -> Option<usize> {
         (0..self.options)
             .find(|option| self.rivals(*option).all(|rival| self.margin(*option, rival) > margin))
     }

@@ -9,7 +9,7 @@ use super::rule::{ElectionResult, Rule, is_lead_safe};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Plurality;
+pub(crate) struct Plurality;
 
 impl Rule for Plurality {
     fn outcome(&self, profile: &Profile) -> ElectionResult {

@@ -14,7 +14,7 @@ use super::conventions::{Conventions, Equal};
 use super::options::{OPTIONS_MAX, Options};
 
 /// The most that all ballots of a profile may weigh together.
-pub const WEIGHT_MAX: u64 = 1 << 40;
+pub(crate) const WEIGHT_MAX: u64 = 1 << 40;
 
 /// A whole first or last place, in parts that up to sixteen options can share: the least common
 /// multiple of 1 to 16. With 2⁴⁰ of total weight this stays below 2⁶⁰.

@@ -8,6 +8,12 @@ use std::path::PathBuf;
 
 use sim_core::rng::{Draw, Random as _, Stream, Streams};
 
+use super::borda::Borda;
+use super::condorcet::Condorcet;
+use super::copeland::Copeland;
+use super::instant_runoff::InstantRunoff;
+use super::kemeny::Kemeny;
+use super::schulze::Schulze;
 use super::tests::{options, ranked, ranking};
 use super::*;
 

@@ -17,7 +17,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct RankedPairs;
+pub(crate) struct RankedPairs;
 
 /// For each option, those that it stands above.
 type Graph = [Options; OPTIONS_MAX];

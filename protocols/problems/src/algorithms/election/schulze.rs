@@ -15,7 +15,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Schulze;
+pub(crate) struct Schulze;
 
 impl Rule for Schulze {
     fn outcome(&self, profile: &Profile) -> ElectionResult {

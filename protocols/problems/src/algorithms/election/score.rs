@@ -8,7 +8,7 @@ use super::rule::{ElectionResult, Rule, is_lead_safe};
 
 /// The rule, with points from 0 to `most`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Score {
+pub(crate) struct Score {
     /// The most points for one option on one ballot.
     pub most: u8,
 }

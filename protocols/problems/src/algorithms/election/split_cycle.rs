@@ -14,7 +14,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct SplitCycle;
+pub(crate) struct SplitCycle;
 
 impl Rule for SplitCycle {
     fn outcome(&self, profile: &Profile) -> ElectionResult {

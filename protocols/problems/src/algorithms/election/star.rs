@@ -14,7 +14,7 @@ use super::score::Score;
 
 /// The rule, with points from 0 to `most`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Star {
+pub(crate) struct Star {
     /// The most points for one option on one ballot.
     pub most: u8,
 }

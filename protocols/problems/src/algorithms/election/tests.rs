@@ -1,7 +1,18 @@
 //! Ballots, ties, names of rules, conditions around rules, and the order of what a rule finds.
 
-use sim_core::rng::{Random, Ratio, Stream, Streams};
+use sim_core::rng::{Random, Stream, Streams};
 
+use super::approval::Approval;
+use super::borda::Borda;
+use super::condorcet::Condorcet;
+use super::coombs::Coombs;
+use super::instant_runoff::InstantRunoff;
+use super::majority_judgement::MajorityJudgement;
+use super::pairwise::Pairwise;
+use super::ranked_pairs::RankedPairs;
+use super::score::Score;
+use super::split_cycle::SplitCycle;
+use super::star::Star;
 use super::*;
 
 /// A profile of rankings by letters, each with its weight.
@@ -549,22 +560,4 @@ fn ranked_pairs_elects_whoever_wins_in_some_order_of_equal_victories() {
         ties += u32::from(winners.len() > 1);
     }
     assert!(ties > 20, "{ties} ties tell little");
-}
-
-#[test]
-fn juries_are_right_as_often_as_published() {
-    let right = |voters, percent| {
-        let (sum, of) = majority_is_right(voters, Ratio::new(percent, 100)).expect("it fits");
-        sum as f64 / of as f64
-    };
-    for (voters, percent, published) in
-        [(3, 60, 0.648), (5, 60, 0.682_56), (11, 60, 0.753_498), (5, 80, 0.942_08)]
-    {
-        let found = right(voters, percent);
-        assert!((found - published).abs() < 5e-7, "{voters} at {percent} %: {found}");
-    }
-    assert_eq!(majority_is_right(3, Ratio::new(3, 5)), Some((81, 125)));
-    assert_eq!(majority_is_right(2, Ratio::new(1, 2)), Some((1, 4)), "a tie is not right");
-    assert_eq!(majority_is_right(1, Ratio::ALWAYS), Some((1, 1)));
-    assert_eq!(majority_is_right(10_000, Ratio::new(3, 5)), None);
 }

@@ -25,7 +25,7 @@ pub enum Base {
 
 /// The rule.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Threshold {
+pub(crate) struct Threshold {
     /// The share that is needed: a half or more.
     share: Ratio,
     /// Whether more than the share is needed.
@@ -35,17 +35,17 @@ pub struct Threshold {
 
 impl Threshold {
     /// More than half.
-    pub const fn majority(base: Base) -> Self {
+    pub(crate) const fn majority(base: Base) -> Self {
         Self { share: Ratio::new(1, 2), is_strict: true, base }
     }
 
     /// At least this share. Two options can both have it unless it is above one half.
-    pub const fn supermajority(share: Ratio, base: Base) -> Self {
+    pub(crate) const fn supermajority(share: Ratio, base: Base) -> Self {
         Self { share, is_strict: false, base }
     }
 
     /// All.
-    pub const fn unanimity(base: Base) -> Self {
+    pub(crate) const fn unanimity(base: Base) -> Self {
         Self { share: Ratio::ALWAYS, is_strict: false, base }
     }
 

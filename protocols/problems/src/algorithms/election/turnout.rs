@@ -11,7 +11,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// Another rule, with a quorum.
 #[derive(Clone, Copy)]
-pub struct Turnout<'a> {
+pub(crate) struct Turnout<'a> {
     /// The share of the electorate, by weight, that must cast a ballot.
     pub share: Ratio,
     /// The rule beneath.

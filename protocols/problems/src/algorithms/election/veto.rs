@@ -13,7 +13,7 @@ use super::rule::{ElectionResult, Rule};
 
 /// Another rule, subject to vetoes.
 #[derive(Clone, Copy)]
-pub struct Veto<'a> {
+pub(crate) struct Veto<'a> {
     /// The rule beneath.
     pub of: &'a dyn Rule,
 }

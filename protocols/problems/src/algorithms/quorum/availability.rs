@@ -10,7 +10,7 @@ use super::minimal::Refusal;
 use super::system::{Gate, System};
 
 /// The most nodes of a system whose sets are all looked at.
-pub const ENUMERABLE: u32 = 24;
+pub(crate) const ENUMERABLE: u32 = 24;
 
 /// How many sets of live nodes hold no quorum.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -23,7 +23,7 @@ impl Outages {
     /// Looks at every set of live nodes.
     ///
     /// # Errors
-    /// More than [`ENUMERABLE`] nodes.
+    /// More than `ENUMERABLE` nodes.
     pub fn of(system: &System) -> Result<Self, Refusal> {
         let nodes: Vec<NodeId> = system.nodes().iter().collect();
         if nodes.len() as u32 > ENUMERABLE {

@@ -8,7 +8,7 @@ use sim_core::order::Order as _;
 use super::system::{Gate, System};
 
 /// The most minimal quorums that are enumerated, repetitions on the way counted.
-pub const MOST_QUORUMS: usize = 10_000;
+pub(crate) const MOST_QUORUMS: usize = 10_000;
 /// The most members of one construction that are combined: each is a step of a recursion.
 const MOST_MEMBERS: usize = 512;
 /// A set of nodes below this number fits one word.
@@ -17,7 +17,7 @@ const WORD: u32 = u128::BITS;
 /// Why something was not worked out: the system is too large for it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Refusal {
-    /// More minimal quorums than [`MOST_QUORUMS`].
+    /// More minimal quorums than `MOST_QUORUMS`.
     Quorums,
     /// More nodes than this.
     Nodes(u32),
@@ -52,7 +52,7 @@ impl System {
     /// The minimal quorums, the smallest first, then by their nodes.
     ///
     /// # Errors
-    /// More than [`MOST_QUORUMS`], or a node beyond n127.
+    /// More than `MOST_QUORUMS`, or a node beyond n127.
     pub fn minimal_quorums(&self) -> Result<Vec<NodeSet>, Refusal> {
         Ok(self.minimal_words()?.into_iter().map(set).collect())
     }

@@ -25,11 +25,11 @@ mod laws;
 #[cfg(test)]
 mod tests;
 
-pub use availability::{ENUMERABLE, Outages};
+pub use availability::Outages;
 pub use expression::{Expression, Shape};
 pub use intersection::{Overlap, Reading, overlap, resilience};
 pub use load::{Strategy, optimal};
-pub use minimal::{MOST_QUORUMS, Refusal};
+pub use minimal::Refusal;
 pub use parse::Misread;
 pub use rule::Rule;
 pub use system::{Misbuilt, System};

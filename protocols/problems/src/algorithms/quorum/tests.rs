@@ -2,6 +2,7 @@
 
 use sim_core::id::{Cluster, NodeId, NodeSet};
 
+use super::availability::ENUMERABLE;
 use super::*;
 
 fn read(text: &str) -> Expression {

@@ -274,26 +274,6 @@ impl Calls {
     }
 }
 
-/// The time that an agent thinks about a later round, counted from 1; `None` if calls take no time.
-pub fn time_of_round(
-    node: NodeId,
-    round: u64,
-    cluster: Cluster,
-    extras: &Extras,
-) -> Option<DurationRange> {
-    Calls::of(cluster, extras).end_of(node, round, None).map(|(time, _)| time)
-}
-
-/// The same for a round that begins `now`, which matters if a provider can refuse calls.
-pub fn time_of_round_at(
-    now: Time,
-    (node, round): (NodeId, u64),
-    cluster: Cluster,
-    extras: &Extras,
-) -> Option<DurationRange> {
-    call_of_round_at(now, (node, round), cluster, extras).map(|(time, _)| time)
-}
-
 /// The same, and whether the agent then has an answer. It has none if it has used up `call_retries`.
 pub fn call_of_round_at(
     now: Time,

@@ -7,7 +7,7 @@ use sim_core::extras::ExtraKeys;
 use sim_core::time::{Duration, DurationRange};
 
 /// The most stages of a job. Each has metrics of its own.
-pub const MOST_STAGES: usize = 8;
+pub(crate) const MOST_STAGES: usize = 8;
 
 /// The most agents at work in one stage, and the most tools of each.
 const MOST_SEATS: usize = 1_000;

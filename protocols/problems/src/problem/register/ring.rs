@@ -28,7 +28,7 @@ struct DataCentre {
 /// Sets the ring apart from other things that follow from the seed.
 const BRANCH: u64 = u64::from_le_bytes(*b"the ring");
 
-/// Returns the nodes that keep a key, in order of preference: those of the ring, or else [consecutive ones](homes).
+/// Returns the nodes that keep a key, in order of preference: those of the ring, or else consecutive ones.
 pub fn homes_on(
     ring: Option<&Ring>,
     cluster: Cluster,

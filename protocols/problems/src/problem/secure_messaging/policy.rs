@@ -9,7 +9,7 @@ use sim_core::id::{Cluster, NodeId};
 use crate::algorithms::capability::{Action, Resource};
 
 /// How many nodes hold offices.
-pub const OFFICES: u32 = 3;
+pub(crate) const OFFICES: u32 = 3;
 
 /// What a node is there for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]

@@ -7,7 +7,7 @@ use super::super::message::Life;
 
 /// What a Sentinel stores, and announces to the others.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Epochs {
+pub(crate) struct Epochs {
     /// The latest election that it knows of.
     pub(super) current: u64,
     /// The latest in which it has voted.
@@ -19,7 +19,7 @@ pub struct Epochs {
 
 /// A server's answer to `INFO`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Info {
+pub(crate) struct Info {
     /// The server that it is set to copy; `None` for a primary.
     pub(in super::super) follows: Option<NodeId>,
     /// For how long it has known that its link to that server is down.
@@ -31,7 +31,7 @@ pub struct Info {
 /// A message to a Sentinel.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 #[non_exhaustive]
-pub enum ToSentinel {
+pub(crate) enum ToSentinel {
     /// A server answers a ping.
     Pong,
     /// A server describes itself.
@@ -51,7 +51,7 @@ pub enum ToSentinel {
 /// A message to a server that Sentinels manage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
 #[non_exhaustive]
-pub enum ToServer {
+pub(crate) enum ToServer {
     /// A Sentinel asks whether it runs.
     Ping,
     /// A Sentinel asks for its role.
@@ -72,7 +72,7 @@ pub enum ToServer {
 
 /// Where a replica stands.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Position {
+pub(crate) struct Position {
     /// The history that it has copied: Redis's replication ID.
     pub(in super::super) history: u64,
     pub(in super::super) length: usize,
@@ -85,7 +85,7 @@ pub struct Position {
 
 /// What a server knows of its role after a restart.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct ServerRole {
+pub(crate) struct ServerRole {
     /// `None` for a primary.
     pub(in super::super) follows: Option<NodeId>,
     /// The last term in which it was a primary. Only checkers and metrics depend on it.

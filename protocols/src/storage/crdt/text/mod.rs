@@ -32,7 +32,7 @@ pub struct Rga {
 
 /// Consecutive names of one node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-pub struct Span {
+pub(crate) struct Span {
     first: CharacterId,
     length: u32,
 }
@@ -88,17 +88,13 @@ impl Splice {
 
 impl Rga {
     /// How many characters are visible.
-    pub fn len(&self) -> u32 {
+    pub(crate) fn len(&self) -> u32 {
         self.sequence.visible()
     }
 
-    /// Whether no character is visible.
-    pub fn is_empty(&self) -> bool {
-        self.len() == 0
-    }
-
     /// How many characters were deleted and still take up room.
-    pub fn tombstones(&self) -> u32 {
+    #[cfg(test)]
+    pub(crate) fn tombstones(&self) -> u32 {
         self.sequence.iter().filter(|character| character.is_deleted).count() as u32
     }
 
