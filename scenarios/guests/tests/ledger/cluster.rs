@@ -20,4 +20,5 @@ pub fn cluster() -> Test {
             balance.to_string()
         })
         .recovers()
+        .faults("crash kill reset partition loss pause clock-step disk-stall")
 }
