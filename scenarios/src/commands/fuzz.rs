@@ -7,6 +7,7 @@ use std::io::{IsTerminal as _, Write as _, stderr};
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
+use sim_core::time::Duration;
 
 use self::written::Unmet;
 use super::honoured::{self, Topic};
@@ -43,9 +44,6 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
         (None, None) => Budget { work: SEARCH, ..Budget::ENDLESS },
         (None, Some(_)) => Budget::ENDLESS,
     };
-    if scenario.points[0].simulation.programs().is_some() {
-        return of_programs(args, (&scenario, &edits), budget, format, terminal);
-    }
     let (name, stopped) = (clean(&scenario.name), super::threads::interruption());
     let watch = Watch::start(&name, display(terminal), args.max_time, &stopped);
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
@@ -54,6 +52,10 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
     let unmet = written::unmet((&scenario, &edits), jobs, &watch, terminal)?;
     if let Some(unmet) = unmet.as_ref().filter(|it| !it.is_worth_a_search) {
         return tell_unmet(unmet, &command, format, terminal);
+    }
+    if scenario.points[0].simulation.programs().is_some() {
+        let left = Left { budget, time: watch.time_left(), unmet };
+        return of_programs(args, (&scenario, &edits), left, format, terminal);
     }
 
     let corpus = Corpus::shared(&scenario, args.out.as_deref());
@@ -129,18 +131,25 @@ fn tell_unmet(
     Ok(code)
 }
 
+/// What the test of a scenario as it is written leaves to its search.
+struct Left {
+    budget: Budget,
+    time: Option<Duration>,
+    unmet: Option<Unmet>,
+}
+
 /// The search of `synod test` for a file of machines, with the budget of this command.
 fn of_programs(
     args: &FuzzArgs,
     (scenario, edits): (&Scenario, &Edits),
-    budget: Budget,
+    Left { budget, time, unmet }: Left,
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
     let options = Options {
         seeds: None,
         extent: Some((args.seed, budget)),
-        max_time: args.max_time,
+        max_time: time,
         edits,
         is_quick: false,
         is_quiet: terminal.is_quiet(),
@@ -149,8 +158,14 @@ fn of_programs(
         interrupted: &super::threads::interruption(),
     };
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
-    let (searched, unwritten) =
+    let (searched, mut unwritten) =
         super::machines::search(scenario, (&options, jobs), format, terminal)?;
+    if !searched.has_failed() {
+        if let Some(unmet) = unmet.filter(|it| it.status > searched.status()) {
+            return tell_unmet(&unmet, &same_search(args, edits, terminal), format, terminal);
+        }
+        unwritten.extend(super::machines::tell(&searched, format, terminal).err());
+    }
     unwritten.iter().for_each(|error| terminal.warn(&format!("error: {error}")));
 
     let (suite, next) = (&searched.suite, searched.next);
@@ -163,7 +178,7 @@ fn of_programs(
     } else if suite.failures == 0 {
         screen::next(&going_on(same_search(args, edits, terminal), args, next), terminal)?;
     }
-    Ok(suite.code)
+    Ok(terminal.exit_code(suite.code))
 }
 
 /// Where the progress of a search goes.

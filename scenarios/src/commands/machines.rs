@@ -85,7 +85,9 @@ pub(super) fn admit<'a>(points: impl IntoIterator<Item = &'a Point>) -> Result<(
     Ok(())
 }
 
-/// Searches a file of machines, and tells what it finds. Also returns the errors of its outputs, which stop nothing.
+/// Searches a file of machines. Also returns the errors of its outputs, which stop nothing.
+///
+/// A failure is told at once. The caller tells any other result, since a missed limit must come before it.
 pub(super) fn search(
     scenario: &Scenario,
     (options, jobs): (&Options<'_>, usize),
@@ -94,6 +96,23 @@ pub(super) fn search(
 ) -> Result<(Searched, Vec<Error>), Error> {
     let threads = pool(jobs)?;
     let mut searched = threads.install(|| machines::search(scenario, options))?;
+    let mut unwritten = Vec::new();
+    if searched.has_failed() {
+        unwritten.extend(tell(&searched, format, terminal).err());
+    }
+
+    let write = |probes: &[Probe]| probes[0].watch(|| searched.write_folder());
+    let written = threads.install(|| watched((1, options.interrupted), &|_| {}, write));
+    unwritten.extend(written.and_then(Result::err));
+    Ok((searched, unwritten))
+}
+
+/// Prints what a search has found. If the output is closed, it goes to the errors, so that it is not lost.
+pub(super) fn tell(
+    searched: &Searched,
+    format: Format,
+    terminal: &mut Terminal,
+) -> Result<(), Error> {
     let told = match format {
         Format::Human => terminal.exact(&searched.text),
         Format::Markdown => {
@@ -104,13 +123,8 @@ pub(super) fn search(
     if told.is_err() {
         terminal.warn(&searched.text);
     }
-
-    let mut unwritten = Vec::from_iter(told.err());
-    let write = |probes: &[Probe]| probes[0].watch(|| searched.write_folder());
-    let written = threads.install(|| watched((1, options.interrupted), &|_| {}, write));
-    unwritten.extend(written.and_then(Result::err));
     searched.warnings.iter().for_each(|warning| terminal.warn(&format!("warning: {warning}")));
-    Ok((searched, unwritten))
+    told
 }
 
 /// For the commands that need to see inside the nodes, or need many thousands of runs.

@@ -1,5 +1,6 @@
 //! `synod test`: runs scenario files as a test suite.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::Write as _;
@@ -78,10 +79,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
     let searched = search_all(&planned, args, (jobs, &interrupted), format, terminal);
     let (searched, mut unwritten) = searched.inspect_err(|error| report(error, terminal))?;
 
-    // A sweep of a file that was searched is only for its limits.
-    planned.retain(|(plan, _)| {
-        !machines::is_searched(plan) || plan.points[0].document().get(key::EXPECT.path).is_some()
-    });
+    planned.retain(|(plan, _)| !machines::is_searched(plan) || machines::is_swept(&plan.points[0]));
     let (studies, details): (Vec<Study>, Vec<Details>) =
         planned.into_iter().map(|(plan, details)| (Study::of_scenario(plan), details)).unzip();
     let plans: Vec<&Plan> = studies.iter().map(|study| &study.plan).collect();
@@ -122,11 +120,19 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
             break;
         }
     }
-    // Those have no wording, so they come last.
-    let swept = suites.len();
-    let (warnings, all): (Vec<_>, _) =
-        (searched.iter().map(|it| it.warnings.clone()).collect(), plans.len() + searched.len());
-    suites.extend(searched.into_iter().map(|it| it.suite));
+    // The worst result is told first, whether it is that of a search or of the sweeps.
+    let of_sweeps = suites.iter().filter_map(|suite| Status::of_code(suite.code)).max();
+    let mut untold = Vec::from_iter(searched.iter().filter(|it| !it.has_failed()));
+    untold.sort_by_key(|it| Reverse(it.status()));
+    let (before, after) =
+        untold.split_at(untold.partition_point(|it| Some(it.status()) >= of_sweeps));
+    for searched in before {
+        unwritten.extend(super::machines::tell(searched, format, terminal).err());
+    }
+
+    // Searches have no wording, so their suites come last.
+    let (swept, all) = (suites.len(), plans.len() + searched.len());
+    suites.extend(searched.iter().map(|it| it.suite.clone()));
 
     let mut code = worst(suites.iter().map(|suite| suite.code));
     if swept < plans.len() {
@@ -148,7 +154,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
             let mut scenario = suite.json();
             match wordings.get(place) {
                 Some(wording) => wording.add_to(suite, &mut scenario),
-                None => scenario["warnings"] = json!(warnings[place - swept]),
+                None => scenario["warnings"] = json!(searched[place - swept].warnings),
             }
             scenario
         };
@@ -171,6 +177,9 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
             screen.assume(plans.iter().flat_map(|plan| &plan.points));
         }
         told = screen.show(&again(args, &edits, terminal), terminal);
+    }
+    for searched in after {
+        unwritten.extend(super::machines::tell(searched, format, terminal).err());
     }
     // What was found is told by now, whether or not a file takes it.
     let junit = args.junit.as_ref().map(|path| {
@@ -199,7 +208,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
     Ok(code)
 }
 
-/// Searches each file of machines, and tells what it finds. Also returns the errors of its outputs, which stop nothing.
+/// Searches each file of machines, and tells each failure. Also returns the errors of its outputs, which stop nothing.
 fn search_all(
     planned: &[(Plan, Details)],
     args: &TestArgs,

@@ -26,7 +26,7 @@ use crate::load::point::Point;
 use crate::runs::plan::Plan;
 
 /// A scenario that was tried.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Suite {
     /// Its name.
     pub name: String,
@@ -54,7 +54,7 @@ pub(crate) struct Suite {
 
 /// One expectation at one point; a negative control, which one run anywhere satisfies, has one
 /// case for all points.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Case {
     /// What is expected.
     pub claim: String,
@@ -281,7 +281,7 @@ impl Suite {
                 Case {
                     witness,
                     claim: evaluation.expectation.to_string(),
-                    point: (at, released_name(tried.plan, at)),
+                    point: (at, name_of_case(tried.plan, at)),
                     answer,
                     found: found.to_owned(),
                     place: place(tried.sources, evaluation),
@@ -414,7 +414,7 @@ fn unforeseen(
     Some(Case {
         witness: seeds.first().and_then(|seed| witness(&tried.evidence[at], *seed)),
         claim: format!("no run {verdict}"),
-        point: (at, released_name(tried.plan, at)),
+        point: (at, name_of_case(tried.plan, at)),
         answer: Answer::Broken(tried.code),
         found: format!("{} of {} runs", aggregate.count(verdict), aggregate.runs),
         place: None,
@@ -438,7 +438,7 @@ const fn failures(aggregate: &Aggregate) -> u64 {
     aggregate.count(Verdict::Unsafe) + aggregate.count(Verdict::Stalled)
 }
 
-fn released_name(plan: &Plan, at: usize) -> String {
+fn name_of_case(plan: &Plan, at: usize) -> String {
     point_name(at, plan.points[at].entry.name, &plan.points[at])
 }
 

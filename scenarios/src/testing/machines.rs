@@ -16,6 +16,7 @@ use super::{Client, Counterexample, Found, Task, summary, words};
 use crate::base::diagnostic::{clean, quoted};
 use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::registry::program;
 use crate::base::seeds::Seeds;
 use crate::base::status::Status;
@@ -70,6 +71,14 @@ pub(crate) struct Searched {
 }
 
 impl Searched {
+    pub(crate) fn status(&self) -> Status {
+        Status::of_code(self.suite.code).expect("a search ends with a verdict")
+    }
+
+    pub(crate) fn has_failed(&self) -> bool {
+        self.status() > Status::Undecided
+    }
+
     /// Writes the folder of its failure. That is left until the verdict has been told, which must not depend on a disk.
     pub(crate) fn write_folder(&mut self) -> Result<(), Error> {
         let Some((Counterexample { point, outcome, .. }, folder)) = self.failure.take() else {
@@ -96,6 +105,11 @@ pub(crate) fn is_searched(plan: &Plan) -> bool {
     let is_fresh =
         point.derived.provenance == Provenance::Fresh && point.document().get("found").is_none();
     point.simulation.programs().is_some() && is_fresh
+}
+
+/// Whether a file that is searched is also swept. A search draws its own faults, and so cannot judge limits.
+pub(crate) fn is_swept(point: &Point) -> bool {
+    point.has(key::EXPECT)
 }
 
 fn programs(point: &Point) -> &dyn Programs {

@@ -390,20 +390,23 @@ fn the_backlog_of_synod_is_not_the_fault_of_a_program() {
 }
 
 /// Its client keeps each key in a file, and one key cannot be reached for ten seconds.
-#[test]
-fn the_outage_is_that_of_the_worst_key() {
-    let text = r#"start_up = "10ms"
+/// A machine that does nothing, and the beginning of a client whose commands keep the data themselves.
+pub(crate) const SLEEPER: &str = r#"start_up = "10ms"
 [[machine]]
 name = "db"
 command = "/bin/sleep 999"
 [client]
 count = 1
-workload = "keys"
+"#;
+
+#[test]
+fn the_outage_is_that_of_the_worst_key() {
+    let client = r#"workload = "keys"
 keys = 3
 commands.write = ["/bin/sh", "key.sh", "{{key}}", "echo {{value}} >{{key}}"]
 commands.read = ["/bin/sh", "key.sh", "{{key}}", "cat {{key}} || :"]
 "#;
-    let desk = desk_with("machines-worst-key", text);
+    let desk = desk_with("machines-worst-key", &format!("{SLEEPER}{client}"));
     let away = "read up _ </proc/uptime\ncase $1.$up in k0.8641?.*) exit 1;; esac\neval \"$2\" 2>/dev/null\n";
     desk.put("key.sh", away);
     let line = "cluster.toml kill=db at=10s for=10s rate=10/s workload.until=25s seeds=1";
@@ -418,17 +421,11 @@ commands.read = ["/bin/sh", "key.sh", "{{key}}", "cat {{key}} || :"]
 /// A third of the values belong to a shard that cannot be reached for ten seconds.
 #[test]
 fn a_shard_that_is_down_is_no_pass_without_keys() {
-    let text = r#"start_up = "10ms"
-[[machine]]
-name = "db"
-command = "/bin/sleep 999"
-[client]
-count = 1
-workload = "set"
+    let client = r#"workload = "set"
 commands.add = ["/bin/sh", "add.sh", "{{value}}"]
 commands.read = ["/bin/sh", "-c", "cat values || :"]
 "#;
-    let desk = desk_with("machines-shard", text);
+    let desk = desk_with("machines-shard", &format!("{SLEEPER}{client}"));
     let away = "read up _ </proc/uptime\ncase $(($1 % 3)).$up in 0.8641?.*) exit 1;; esac\necho $1 >>values\n";
     let line = "cluster.toml kill=db at=10s for=10s rate=10/s workload.until=25s seeds=1 rto<5s --no-figures --verify=0%";
     desk.put("add.sh", away);

@@ -11,9 +11,14 @@ fn desk(words: &str) -> Desk {
     Desk::new(&format!("rule-{:x}", sim_core::digest::Digest::of(&words)))
 }
 
-/// The mark of the first line that has a verdict.
+/// The mark of the first line that has a verdict. A search of real programs has a word in its place.
 fn first_mark(said: &Said) -> Option<char> {
-    said.out.lines().filter_map(|line| line.chars().next()).find(|it| "✓○✗?".contains(*it))
+    said.out.lines().find_map(|line| match line.split(' ').next()? {
+        "PASS" => Some('✓'),
+        "FAIL" => Some('✗'),
+        "UNDECIDED" => Some('?'),
+        _ => line.chars().next().filter(|it| "✓○✗?".contains(*it)),
+    })
 }
 
 fn follows_its_mark(said: &Said) -> bool {
@@ -136,6 +141,39 @@ fn a_search_first_tests_what_is_written() {
         ("fuzz raft crash=1 stalled=always seeds=2 --events 300000", 0, "No violation"),
         ("fuzz raft crash=leader --max-time 1ns", 20, "--max-time ended it"),
     ]);
+}
+
+/// The store is away for the second second of a run, whose uptime begins at one day.
+#[test]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+fn the_limits_of_real_programs_are_judged_alike_by_every_command() {
+    use crate::machines::{SLEEPER, desk_with};
+
+    let client = r#"workload = "set"
+commands.add = ["/bin/sh", "add.sh", "{{value}}"]
+commands.read = ["/bin/sh", "-c", "cat values || :"]
+[search]
+faults = []
+runs = 1
+"#;
+    let desk = desk_with("rule-machines", &format!("{SLEEPER}{client}"));
+    desk.put(
+        "add.sh",
+        "read up _ </proc/uptime\ncase $up in 86401.*) exit 1;; esac\necho $1 >>values\n",
+    );
+
+    let words = "cluster.toml kill=db at=1s for=1s rate=10/s workload.until=3s seeds=1";
+    for command in ["sweep --no-figures --verify=0%", "test", "fuzz --events 1"] {
+        for (limit, code, part) in [("rto<100ms", 12, "max rto < 100 ms"), ("rto<1m", 0, "PASS")] {
+            let (command, flags) = command.split_once(' ').unwrap_or((command, ""));
+            let line = format!("{command} {words} {limit} {flags}");
+            let said = desk.says(line.trim_end(), code, part);
+            assert!(follows_its_mark(&said), "{line}:\n{}", said.out);
+        }
+    }
+    let line = format!("fuzz {words} rto<100ms --events 1");
+    desk.says(&format!("{line} --format json"), 12, r#""exit_code": 12"#);
+    desk.says(&format!("{line} --no-fail"), 0, "max rto < 100 ms");
 }
 
 #[test]

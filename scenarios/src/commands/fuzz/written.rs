@@ -21,6 +21,7 @@ use crate::runs::sweep::RunResult;
 use crate::runs::watch::watched;
 use crate::study::Study;
 use crate::study::run::{Observer, Runner};
+use crate::testing::machines;
 
 /// A test that has not passed.
 pub(super) struct Unmet {
@@ -34,6 +35,10 @@ pub(super) struct Unmet {
 
 /// Whether a scenario names faults, or expects more than a pass or a failure.
 pub(super) fn is_tested(scenario: &Scenario) -> bool {
+    // The search of real programs has the written faults in each of its runs.
+    if scenario.points[0].simulation.programs().is_some() {
+        return machines::is_swept(&scenario.points[0]);
+    }
     scenario.points.iter().any(|point| !point.simulation.setup().faults.is_empty())
         || scenario.expectations.iter().any(|it| !it.claim.is_of_pass() && !it.claim.is_failure())
 }
@@ -50,6 +55,7 @@ pub(super) fn unmet(
     }
     // A plan takes the points of its scenario, which the search still needs.
     let (mut again, _) = scenario::reopen(&[scenario.recorded()], edits, false)?;
+    crate::commands::machines::admit(&again[0].points)?;
     // An expected failure is still excused. But a search is how a user tries its fix, so it may be gone.
     again[0].expectations.retain(|it| !it.claim.is_failure());
     let study = Study::of_scenario(Plan::new(again, None)?);

@@ -61,6 +61,13 @@ impl<'a> Watch<'a> {
         self.max_time.map_or(0, |most| (100.0 * share(most)) as u64)
     }
 
+    /// What remains of `--max-time`.
+    #[cfg(feature = "command-line")]
+    pub(crate) fn time_left(&self) -> Option<Duration> {
+        let passed = Duration::from_millis(self.stopwatch.millis() as u64);
+        self.max_time.map(|most| most.saturating_sub(passed))
+    }
+
     pub(crate) fn is_time_up(&self) -> bool {
         self.percent() >= 100
     }
