@@ -267,24 +267,18 @@ fn no_test_skips_silently() {
     }
 }
 
-/// The uses of an edition or a correction outside tests. A fix applies to everyone, so this may only fall.
-const USES_OF_OLD_RULES: usize = 75;
-
+/// A fix applies to everyone, so no run may depend on the age of its file.
 #[test]
-fn old_rules_are_frozen() {
-    let mut uses = 0;
+fn only_migrate_knows_the_keys_of_earlier_releases() {
     for (name, source) in sources() {
-        if name.contains("/tests/") {
+        if name.contains("/tests/") || name.starts_with("scenarios/src/migrate") {
             continue;
         }
         let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
-        let editions = code.matches("Edition::").count();
-        assert!(editions == 0 || !name.starts_with("protocols/src/"), "{name} has an edition");
-        uses += editions + code.matches("Correction::").count();
+        for word in ["\"edition\"", "\"corrections\"", "defaults = 7", "defaults=7"] {
+            assert!(!code.contains(word), "{name} has {word}");
+        }
     }
-    assert_eq!(uses, USES_OF_OLD_RULES, "never add a use; lower the number when you remove one");
-    assert_eq!(sim_core::edition::Edition::LATEST, sim_core::edition::Edition::V4);
-    assert_eq!(sim_core::corrections::Correction::ALL.len(), 11);
 }
 
 /// Each pass can undo another. A new feature belongs in a typed value, such as a team or a deployment, so this may only fall.
@@ -294,30 +288,32 @@ const PASSES: usize = 44;
 fn the_loader_gets_no_further_pass() {
     let source = &sources()["scenarios/src/load/draft.rs"];
     let lists = source.split("] = &[").skip(1).map(|rest| rest.split("];").next().unwrap());
-    assert_eq!(lists.map(|list| list.matches("::").count()).sum::<usize>(), PASSES);
+    assert_eq!(lists.map(|list| list.matches(",\n").count()).sum::<usize>(), PASSES);
 }
 
 /// The list of passes says which of them a stored point skips. One that asks for itself can be forgotten, or guess wrongly.
 #[test]
 fn no_pass_asks_whether_a_point_is_stored() {
-    // These read which corrections hold, and the list of the passes is in the first.
     let may_ask = [
+        // These choose the passes, and tell those of a team.
         "load/draft.rs",
-        "load/draft/provenance.rs",
-        "load/draft/file.rs",
-        "load/defaults.rs",
-        "load/point.rs",
-        "load/scenario.rs",
-        "load/schema.rs",
-        "load/use_case.rs",
+        "load/draft/point.rs",
+        "load/draft/team.rs",
+        "load/derived.rs",
+        "team/case.rs",
+        // These read what a team has written, which a stored run has too.
+        "team/calls.rs",
+        "team/liars.rs",
+        "team/providers.rs",
         // These are no passes. They read a point once it is complete.
+        "load/point.rs",
         "load/open/cases.rs",
         "load/owed.rs",
     ];
     for (name, source) in sources() {
         let Some(path) = name.strip_prefix("scenarios/src/") else { continue };
         if (path.starts_with("load/") || path.starts_with("team/")) && !may_ask.contains(&path) {
-            for question in ["\"corrections\"", "CORRECTIONS", ".provenance"] {
+            for question in ["key::STORED", "is_stored"] {
                 assert!(!source.contains(question), "{name} has `{question}`; use `IfFresh`");
             }
         }

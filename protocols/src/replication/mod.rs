@@ -4,6 +4,7 @@ pub mod machine;
 pub mod answers;
 pub mod batching;
 mod catch_up;
+mod first_leader;
 pub mod raft;
 pub mod pbft;
 pub mod ordering;
@@ -18,6 +19,8 @@ pub mod minimmit;
 pub mod tendermint;
 pub mod mysticeti;
 pub mod primary_backup;
+
+pub use first_leader::FirstLeader;
 
 /// The quorum of Tendermint and Mysticeti: more than two thirds of the nodes. Where 3 divides their number, that is one
 /// more than two quorums need to share a correct node.

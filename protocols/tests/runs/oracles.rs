@@ -28,8 +28,6 @@ const fn ms(millis: u64) -> Duration {
 fn quiet<P: Protocol>(config: P::Config, nodes: u32, requests: u32) -> Outcome {
     let mut setup = Setup::new(nodes, Duration::from_secs(10));
     setup.gst = Gst::Never;
-    // Measured to the horizon, however many requests there are.
-    setup.corrections = Vec::new();
     let mut experiment = Experiment::<P>::new(config, setup);
     experiment.workload.requests = Some(requests);
     experiment.workload.arrivals = Arrivals::Even;

@@ -7,7 +7,6 @@ use problems::problem::kv::Kv;
 use problems::problem::rumour::Rumour;
 use records::secrets::{self, Masking};
 use sim_core::coverage::CoverageMark;
-use sim_core::edition::Edition;
 use sim_core::fault::Fault;
 use sim_core::gauge::{Measure, Metric};
 use sim_core::harm::{Figure, Harm};
@@ -109,13 +108,10 @@ fn build(
 ) -> Result<Box<dyn Simulation>, SettingsError> {
     let mut config: Config = protocol.read().map_err(|error| error.under("protocol"))?;
     let build = plain(config.problem, config.is_maelstrom()).build;
-    let (mut inner, mut as_written) = (build(protocol, workload, setup.clone())?, None);
-    if let Some(setup) = with_pair_split(setup).filter(|_| inner.edition() >= Edition::V4) {
-        as_written = Some(std::mem::replace(&mut inner, build(protocol, workload, setup)?));
-    }
+    let inner = build(protocol, workload, with_pair_split(setup.clone()).unwrap_or(setup))?;
     config.files =
         digests(&config.folder, &config.command).into_iter().chain(config.files).collect();
-    Ok(Box::new(Program { inner, as_written, config, entry: entry(protocol) }))
+    Ok(Box::new(Program { inner, config, entry: entry(protocol) }))
 }
 
 /// The set-up in which a partition of the `minority` of two nodes cuts off one of them; `None` if it has none.
@@ -135,8 +131,6 @@ fn with_pair_split(mut setup: Setup) -> Option<Setup> {
 /// An experiment whose runs each begin with new services, and end with what was claimed.
 struct Program {
     inner: Box<dyn Simulation>,
-    /// The experiment of earlier editions, where that is another.
-    as_written: Option<Box<dyn Simulation>>,
     config: Config,
     entry: &'static Entry,
 }
@@ -161,9 +155,6 @@ impl Program {
         if run.is_maelstrom && !run.sent.is_empty() {
             let each = run.messages as f64 / run.sent.len() as f64;
             outcome.metrics.msgs_per_op_ratio = Measure::Value(each);
-        }
-        if self.edition() < Edition::V4 {
-            return;
         }
         if run.observed == [true, false] && self.config.wire.is_none() {
             for breach in &mut outcome.breaches {
@@ -290,21 +281,10 @@ impl Simulation for Program {
         self.inner.setup()
     }
 
-    fn edition(&self) -> Edition {
-        self.inner.edition()
-    }
-
-    fn set_edition(&mut self, edition: Edition) {
-        if let Some(as_written) = self.as_written.take_if(|_| edition < Edition::V4) {
-            self.inner = as_written;
-        }
-        self.inner.set_edition(edition);
-    }
-
     fn columns(&self) -> &'static [Column] {
         match (self.entry.problem, self.config.is_maelstrom()) {
             (Set::NAME, _) => Set::COLUMNS,
-            (Rumour::NAME, _) if self.edition() >= Edition::V4 => OF_RUMOURS,
+            (Rumour::NAME, _) => OF_RUMOURS,
             (_, true) => &Column::OF_SERVICES,
             _ => self.inner.columns(),
         }

@@ -54,13 +54,12 @@ pub(crate) fn clipped(text: &str) -> String {
 }
 
 impl Line {
-    /// Reads a line; up to the third edition, long numbers are not `exact`.
-    pub(crate) fn read(text: &str, is_exact: bool) -> Result<Self, String> {
+    /// Reads a line, whose long numbers stay exact.
+    pub(crate) fn read(text: &str) -> Result<Self, String> {
         let wrong = |what: &str| {
             format!("wrote a line {what} (logs belong on standard error): {}", clipped(text))
         };
-        let line = if is_exact { exact::parse(text) } else { serde_json::from_str(text).ok() };
-        let mut line: Value = line.ok_or_else(|| wrong("that is no JSON"))?;
+        let mut line: Value = exact::parse(text).ok_or_else(|| wrong("that is no JSON"))?;
         let name = line["dest"].as_str().filter(|_| line["body"].is_object());
         let name = name.ok_or_else(|| wrong("without `dest` and `body`"))?;
         let number = |prefix| name.strip_prefix(prefix).and_then(|it| it.parse().ok());
@@ -102,10 +101,10 @@ mod tests {
         fn a_line_is_read_as_it_was_written_and_a_part_is_refused(src in ".*", text in ".*", node in 0..99_u32, cut in 0..40_usize) {
             let body = serde_json::json!({ "type": text });
             let whole = written(&clocks([Time::ZERO; 2]), &src, NodeId(node), &body.to_string());
-            let line = Line::read(&whole, true).expect("a line");
+            let line = Line::read(&whole).expect("a line");
             prop_assert_eq!((line.src, line.dest, line.body), (Some(src), Dest::Node(NodeId(node)), body));
             prop_assert_eq!(whole.matches('\n').count(), 1);
-            prop_assert!(Line::read(&whole[..cut], true).is_err());
+            prop_assert!(Line::read(&whole[..cut]).is_err());
         }
     }
 }

@@ -7,7 +7,6 @@ use std::fmt::{self, Debug};
 
 use serde_json::{Value, json};
 use sim_core::checker::{Monitor, Violation};
-use sim_core::edition::Edition;
 use sim_core::extras::Extras;
 use sim_core::id::{ClientId, Cluster, Incarnation, NodeId, OpId};
 use sim_core::map::SortedMap;
@@ -138,11 +137,6 @@ fn is_refusal(asked: &Value, answer: &Value, config: &Config) -> bool {
         && (config.is_maelstrom() || counts_twice(asked))
 }
 
-/// Whether the run has the rules that came with the fourth edition.
-fn is_strict<W: Workload>(ctx: &Context<'_, Node<W>>) -> bool {
-    ctx.extras().edition() >= Edition::V4 || ctx.config().is_maelstrom()
-}
-
 impl<W: Workload> Node<W> {
     /// Handles an input. What the program does wrong ends the run with the verdict `panicked`.
     fn handle(
@@ -157,9 +151,8 @@ impl<W: Workload> Node<W> {
             let last = last.map(|last| format!("; its last lines: {last}")).unwrap_or_default();
             drop(self.release());
             let may_help = ["has ended", "refused to", "has not answered `"];
-            let helps = may_help.iter().any(|it| what.starts_with(it))
-                && is_strict(ctx)
-                && ctx.config().wire.is_none();
+            let helps =
+                may_help.iter().any(|it| what.starts_with(it)) && ctx.config().wire.is_none();
             let advice = if helps { format!(" ({WIRE})") } else { String::new() };
             panic!("the program of {} {what}{last}{advice}", ctx.me());
         }
@@ -199,10 +192,6 @@ impl<W: Workload> Node<W> {
             let line = self.process()?.line()?;
             self.hear(&line, ctx)?;
         }
-        // Earlier editions wait for no answer.
-        if !is_strict(ctx) {
-            self.stage = Stage::Begun;
-        }
         self.go_on(ctx)?;
         if self.stage != Stage::Ready {
             ctx.set_timer(Timer::Setup, SETUP);
@@ -240,7 +229,7 @@ impl<W: Workload> Node<W> {
     /// Does what has waited for the input that was just handled: the next step of the set-up, and requests.
     fn go_on(&mut self, ctx: &mut Context<'_, Self>) -> Done {
         if self.stage == Stage::Begun && kind(ctx.config()) == Kind::Broadcast {
-            self.stage = if is_strict(ctx) { Stage::Topology } else { Stage::Answered };
+            self.stage = Stage::Topology;
             let topology = ctx.config().topology.neighbours(ctx.cluster());
             self.ask_to_set_up(
                 json!({ "type": "topology", "msg_id": 2, "topology": topology }),
@@ -331,14 +320,14 @@ impl<W: Workload> Node<W> {
         let is_error = body["type"] == "error";
         let shown = match is_error {
             // A node that refuses to show what it has acknowledged does not hold it.
-            true if is_strict(ctx) && W::READS == Reads::AfterEachLine => {
+            true if W::READS == Reads::AfterEachLine => {
                 W::shown(&json!({ "messages": [] }), &mut self.held)
             }
             true => return Ok(()),
             false => W::shown(body, &mut self.held),
         };
         self.is_reading &= is_error;
-        let is_doubtful = shown.is_none() && is_strict(ctx) || ctx.config().is_maelstrom();
+        let is_doubtful = shown.is_none() || ctx.config().is_maelstrom();
         if let Some(witness) = is_doubtful.then(|| Self::invalid(body, ctx)).flatten() {
             ctx.indicate(Told::Invalid(witness));
             return Ok(());
@@ -403,7 +392,7 @@ impl<W: Workload> Node<W> {
     /// Does what one line says. Returns whether it is `done`.
     fn hear(&mut self, text: &str, ctx: &mut Context<'_, Self>) -> Result<bool, String> {
         RUN.with_borrow_mut(|run| run.spend(text.len()))?;
-        let Line { src, dest, body } = Line::read(text, is_strict(ctx))?;
+        let Line { src, dest, body } = Line::read(text)?;
         let wrong = |what: &str| format!("{what}: {}", clipped(text));
         let is_maelstrom = ctx.config().is_maelstrom();
         match dest {
@@ -426,7 +415,7 @@ impl<W: Workload> Node<W> {
             }
             Dest::Node(to) if ctx.cluster().contains(to) => {
                 let src = src.unwrap_or_else(|| ctx.me().to_string());
-                let body = if is_strict(ctx) { exact::body(text) } else { body.to_string() };
+                let body = exact::body(text);
                 RUN.with_borrow_mut(|run| run.messages += 1);
                 ctx.send(to, Letter { src: src.into(), body: body.into() });
             }
@@ -502,8 +491,7 @@ impl<W: Workload> Node<W> {
 
     fn answer(&mut self, op: OpId, body: Value, ctx: &mut Context<'_, Self>) -> Done {
         let is_error = body["type"] == "error";
-        let mut invalid =
-            (is_strict(ctx) && !is_error).then(|| Self::invalid(&body, ctx)).flatten();
+        let mut invalid = (!is_error).then(|| Self::invalid(&body, ctx)).flatten();
         let told = RUN.with_borrow_mut(|run| {
             let sent = run.sent.get_mut(&op).ok_or("answered what nobody asked")?;
             if sent.is_seen && is_refusal(&sent.body, &body, ctx.config()) {

@@ -330,7 +330,7 @@ pub fn keeps_virtual_time(command: &[String]) -> Result<bool, String> {
     process.tell(&written(&fields, "c1", NodeId(0), init));
     let mut has_shim = false;
     loop {
-        match process.line().and_then(|text| Line::read(&text, true)) {
+        match process.line().and_then(|text| Line::read(&text)) {
             Ok(line) if line.dest == Dest::Synod && line.body["type"] == "done" => return Ok(true),
             Ok(line) if line.dest == Dest::Synod => has_shim = true,
             Ok(_) if has_shim => {}

@@ -99,16 +99,15 @@ keys! {
     CLOCK = "clock": ClockSpec, Timing;
     /// Protocols and systems that run side by side. A key or flag that only some have applies to those, and logs and stores get one load.
     COMPARED = "compared": Vec<String>, System;
-    CORRECTIONS = "corrections": Vec<Json>, System;
     /// Processing cost of messages.
     COST = "cost": CostSpec, Timing;
     CURVE = "curve": Json, Curve;
-    DEFAULTS = "defaults": u64, System;
+    /// With 7, missing keys have the defaults that a file in the long form had up to 0.1.9. New files do not need it.
+    DEFAULTS = "defaults": u32, System;
     /// Maximum delay of a message that is sent after GST.
     DELTA = "delta": Duration, System;
     /// Disks of the nodes.
     DISK = "disk": DiskSpec, System;
-    EDITION = "edition": u64, System;
     /// With false, a built-in use case loses its title, expectations and duration, and is fitted to the team.
     EXAMPLE = "example": bool, System;
     EXPECT = "expect": Json, Expectations;
@@ -144,6 +143,8 @@ keys! {
     /// Which nodes are up after GST.
     RECOVERY = "recovery": Recovery, System;
     SERVER_FILE = "server_file": Json, System;
+    /// Marks the settings of a run that Synod has made. Nothing is derived or assumed for a key that they lack.
+    STORED = "stored": bool, System;
     SWEEP = "sweep": Json, System;
     TEAM = "team": Json, System;
     TEMPLATE = "template": Json, System;

@@ -40,10 +40,8 @@ pub struct Sources {
     pub(crate) notes: Vec<String>,
     /// The path and the place of each value that a server's files leave open, and why.
     pub(crate) open_values: Vec<(String, Origin, String)>,
-    /// Whether data files are read as they were before the correction `whole-files`.
-    pub(crate) reads_as_stored: bool,
-    /// Whether recorded answers are copies that a release up to format 4 stored.
-    pub(crate) has_released_answers: bool,
+    /// Whether recorded answers get a row for each rule even if they are those of one agent.
+    pub(crate) has_rows_for_one_agent: bool,
 }
 
 impl Sources {

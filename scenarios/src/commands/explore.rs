@@ -52,7 +52,6 @@ pub(crate) fn explore(
     if let Some(out) = &args.out {
         crate::base::overwrite::check(out, Output::Case)?;
     }
-    super::note_earlier_rules(std::slice::from_ref(&point), terminal);
     let point = timeless(point);
     let left_out = left_out(&point);
     let seed = super::seed(args.seed, &scenario, terminal);

@@ -10,7 +10,6 @@ use crate::base::terminal::Terminal;
 use crate::base::text_file;
 use crate::load::case::Case;
 use crate::load::catalog;
-use crate::load::defaults::NEWEST;
 use crate::load::expect::{Claim, Share};
 use crate::load::rewrite::shortened;
 use crate::load::scenario::{self, Overrides, Recorded};
@@ -43,13 +42,12 @@ pub(crate) fn fmt(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Re
             &Overrides::default(),
             Terminal::colours_errors(),
         )?;
-        let (mut old, defaults) = (read[0].recorded(), read[0].points[0].defaults());
+        let mut old = read[0].recorded();
         // What was loaded has references in place of its secrets.
         old.files[0].text = written;
         let before = &old.files[0].text;
         let mut new = old.clone();
-        new.files[0].text =
-            shortened(before, (defaults < NEWEST).then_some(defaults)).unwrap_or_default();
+        new.files[0].text = shortened(before).unwrap_or_default();
         if new.files[0].text.lines().eq(before.lines()) {
             continue;
         }
@@ -63,8 +61,7 @@ pub(crate) fn fmt(args: &FmtArgs, format: Format, terminal: &mut Terminal) -> Re
             ("differs", "not in the short form".to_owned())
         } else {
             text_file::store(file.as_ref(), &new.files[0].text)?;
-            let kept = format!("; defaults = {defaults} keeps its results");
-            ("rewritten", format!("rewritten{}", if defaults < NEWEST { &kept } else { "" }))
+            ("rewritten", "rewritten".to_owned())
         };
         if format != Format::Json {
             terminal.line(&format!("{shown}: {words}"))?;

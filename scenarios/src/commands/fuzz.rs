@@ -261,7 +261,6 @@ fn open(names: &[String], edits: &Edits, terminal: &Terminal) -> Result<Scenario
     let uses_seeds = scenario.points[0].answers.is_some() || written::is_tested(&scenario);
     let honoured = if uses_seeds { honoured::FUZZ.and(Topic::Seeds) } else { honoured::FUZZ };
     honoured.note_others(&scenario, terminal);
-    super::note_earlier_rules(&scenario.points, terminal);
     super::repeatable(&scenario.points[0])?;
     Ok(scenario)
 }

@@ -62,13 +62,6 @@ pub(super) fn announce(scenario: &Scenario, terminal: &Terminal) {
     warn_of_memory(scenario, terminal);
 }
 
-/// For commands whose answer has no caveats.
-pub(super) fn note_earlier_rules(points: &[Point], terminal: &Terminal) {
-    if points.iter().any(Point::has_earlier_rules) {
-        terminal.warn(&crate::output::caveat::line(&crate::findings::caveat::Caveat::EarlierRules));
-    }
-}
-
 /// Warns of a cluster that is larger than its protocol is known to fit, unless its settings make it cheap.
 pub(super) fn warn_of_memory(scenario: &Scenario, terminal: &Terminal) {
     let nodes = |point: &&Point| point.simulation.setup().nodes;

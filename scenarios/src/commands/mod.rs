@@ -48,9 +48,7 @@ pub(crate) mod review;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 
-use self::loading::{
-    announce, note_earlier_rules, one, open_one, repeatable, seed, warn_of_memory,
-};
+use self::loading::{announce, one, open_one, repeatable, seed, warn_of_memory};
 use self::words::Words;
 use crate::arguments::maelstrom::{Go, Maelstrom};
 use crate::arguments::*;

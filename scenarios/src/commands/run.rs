@@ -27,7 +27,6 @@ use crate::output::extra_runs::Checked;
 use crate::runs::plan::Plan;
 use crate::runs::table::{assumptions, class_word};
 use crate::study::open_cases;
-use sim_core::edition::Edition;
 
 use super::outcome::{broken, concluded};
 use super::screen;
@@ -46,8 +45,7 @@ pub(crate) fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Re
     let (checks, _) = alone(&scenario, &point, &outcome);
     let limits =
         scenario.expectations.iter().filter(|it| it.points.contains(&0)).map(|it| &it.claim);
-    let open =
-        limits.filter(|it| matches!(it, Claim::Metric { .. }) && !is_of_each_run(it, &point));
+    let open = limits.filter(|it| matches!(it, Claim::Metric { .. }) && !is_of_each_run(it));
     let open: Vec<String> = open.map(|claim| check::claim(claim, &point)).collect();
 
     // The run is a sweep of one point and one seed, with the expectations that it can decide.
@@ -162,7 +160,7 @@ fn at_place(
     aggregate.add(outcome, setup);
     aggregate.learn_horizon(point.simulation.as_ref(), outcome.seed);
     let mut checks = Vec::new();
-    for expectation in own().filter(|it| is_of_each_run(&it.claim, point)) {
+    for expectation in own().filter(|it| is_of_each_run(&it.claim)) {
         let of_the_run = Expectation { points: vec![0], ..expectation.clone() };
         let (evaluation, mut found) =
             evaluate_run(&of_the_run, (std::slice::from_ref(point), &[&aggregate]), &[]);
@@ -181,13 +179,11 @@ fn at_place(
 
 type Check = (Evaluation, Found);
 
-/// Whether one run can contradict a claim. Stored runs of the third edition were not held to limits.
-fn is_of_each_run(claim: &Claim, point: &Point) -> bool {
+/// Whether one run can contradict a claim.
+fn is_of_each_run(claim: &Claim) -> bool {
     match claim {
         Claim::Metric { stat: Stat::Max, min: None, .. }
-        | Claim::Metric { stat: Stat::Min, max: None, .. } => {
-            point.simulation.edition() >= Edition::V4
-        }
+        | Claim::Metric { stat: Stat::Min, max: None, .. } => true,
         Claim::Metric { .. } | Claim::Bites { .. } | Claim::Reaches { .. } => false,
         Claim::Verdict { share, .. } => !matches!(share, Share::Between(..)),
         _ => true,

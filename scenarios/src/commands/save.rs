@@ -18,7 +18,6 @@ use crate::base::text_file;
 use crate::debug::shrink::in_toml;
 use crate::load::catalog::PROTOCOL;
 use crate::load::curve;
-use crate::load::defaults::NEWEST;
 use crate::load::derived::Assumed;
 use crate::load::draft::compared::{COMPARED, LOAD};
 use crate::load::draft::file::FORMAT_KEY;
@@ -145,12 +144,7 @@ pub(super) fn scenario(
         let values = inline(&axis.values.iter().map(plain).collect());
         text += &format!("{}{key} = {values}\n", if place == 0 { "\n[matrix]\n" } else { "" });
     }
-    let short =
-        |defaults| crate::load::rewrite::shortened(&text, defaults).unwrap_or_else(|| text.clone());
-    let source = sources.add("", short(None));
-    let is_new = sources.parse(source).is_ok_and(|it| crate::load::form::is_new(&it));
-    let defaults = scenarios[0].points[0].defaults();
-    let text = short((defaults < NEWEST || !is_new && names.is_some()).then_some(defaults));
+    let text = crate::load::rewrite::shortened(&text).unwrap_or(text);
     faithful(text, file, scenarios, (laid, seeds)).ok_or_else(|| {
         Error::usage(
             "no single file can hold these curves",

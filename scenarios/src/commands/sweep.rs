@@ -218,12 +218,10 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
     // All shards of a sweep make the same runs, so that they can be merged.
     let begun = args.share().and_then(|_| {
         let dirs = results::folders(&args.out, &results::folder_name(&plan));
-        dirs.into_iter().find(|dir| {
-            PlanFile::read(dir).is_ok_and(|earlier| earlier.is_earlier_form_of(&recipe))
-        })
+        dirs.into_iter().find(|dir| PlanFile::read(dir).is_ok_and(|it| it.is_migrated_form_of(&recipe)))
     });
     if let Some(dir) = begun {
-        terminal.note("  an earlier release began this sweep, so it continues under the rules of that release");
+        terminal.note("  an earlier release began this sweep, so it continues with the settings that it had then");
         return resumed(dir);
     }
     Ok((plan, recipe, None))

@@ -35,8 +35,6 @@ pub(crate) enum Caveat {
         scenario: String,
         bug: String,
     },
-    /// `edition`, `corrections`, a generated header or a manifest selects the rules of an earlier release.
-    EarlierRules,
     /// Stored runs were made by these versions, of which one at least is not this one.
     OtherVersions {
         versions: Vec<String>,
@@ -193,10 +191,7 @@ pub(crate) fn of_models(points: &[Point]) -> Vec<Caveat> {
     all.retain(|caveat| {
         matches!(
             caveat,
-            Caveat::EarlierRules
-                | Caveat::InstantComputing
-                | Caveat::ConstantTimeout { .. }
-                | Caveat::StopIsKill { .. }
+            Caveat::InstantComputing | Caveat::ConstantTimeout { .. } | Caveat::StopIsKill { .. }
         )
     });
     all.extend(of_presets(points, &[]));
@@ -221,9 +216,6 @@ const MOST_DEFAULTS: usize = 6;
 pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Vec<Caveat> {
     let mut all = Vec::new();
     for point in points {
-        if point.has_earlier_rules() {
-            push_new(&mut all, Caveat::EarlierRules);
-        }
         let has_defaults = |it: &Caveat| matches!(it, Caveat::EarlierDefaults { .. });
         if !point.derived.earlier.is_empty() && !all.iter().any(has_defaults) {
             let settings = point.derived.earlier.iter().take(MOST_DEFAULTS).cloned().collect();

@@ -13,7 +13,7 @@ use super::ranking::Win;
 use super::sensitivity::{score, value};
 use super::{defaults, fault_free};
 use crate::base::key;
-use crate::load::defaults::schemas;
+use crate::load::own_keys::schemas;
 use crate::load::pace::timeouts;
 use crate::load::point::{Point, at, text};
 use crate::runs::plan::Plan;

@@ -9,8 +9,8 @@ use sim_core::outcome::{Metrics, Verdict};
 
 use super::overload::is_overloaded;
 use crate::load::curve::{CURVE, RATE, Search, TimeoutChange};
-use crate::load::defaults::schemas;
 use crate::load::label::Labels;
+use crate::load::own_keys::schemas;
 use crate::load::pace::{timeouts, usual_round_trip};
 use crate::load::point::Point;
 use crate::runs::peak::{has_fixed_length, highest_rate};

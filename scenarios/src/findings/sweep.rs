@@ -473,8 +473,6 @@ impl<'a> Findings<'a> {
                 all.extend(caveat::of_samples(plan.points, aggregates, &self.labels));
             }
         }
-        // It qualifies all others, and a screen shows only the first few.
-        all.sort_by_key(|it| *it != Caveat::EarlierRules);
         all
     }
 }

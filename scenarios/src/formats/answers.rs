@@ -58,7 +58,7 @@ pub(crate) fn read(
     let table = join.table().map_err(|reason| at(&all, (0, reason)))?;
     let refuse = |reason: String| at(&all, (0, reason));
     accuracy::check_right_values(&files, &options.right).map_err(refuse)?;
-    if options.correct.is_none() && !options.is_as_released {
+    if options.correct.is_none() {
         accuracy::check(&files, &table, join.has_unrelated_answers).map_err(refuse)?;
     }
     let mut notes = inputs[0].1.notes(&all);
@@ -91,11 +91,7 @@ fn open<'a>(inputs: &Inputs<'a>, options: &Options) -> Result<Vec<File<'a>>, Str
         let file = File::open((shown, input), options, inputs.len() > 1);
         files.push(file.map_err(|wrong| at(shown, wrong))?);
     }
-    if options.truth.is_none()
-        && options.answer.is_none()
-        && !options.is_as_released
-        && has_answer_key(&files)
-    {
+    if options.truth.is_none() && options.answer.is_none() && has_answer_key(&files) {
         return open(inputs, &Options { truth: Some("answer".to_owned()), ..options.clone() });
     }
     // One of several files may have only the truth. If all do, the first one says what it lacks.

@@ -32,15 +32,13 @@ pub(crate) struct Format<T, O> {
 /// A file that is being read.
 pub(crate) struct Input<'a> {
     pub(crate) text: &'a str,
-    /// False for the copy in a sweep that an earlier build stored, which is read as it was then.
-    pub(crate) is_whole: bool,
     /// Each note with its first line, and how often it came.
     notes: RefCell<Vec<(String, usize, usize)>>,
 }
 
 impl<'a> Input<'a> {
     pub(crate) fn new(text: &'a str) -> Self {
-        Self { text, is_whole: true, notes: RefCell::default() }
+        Self { text, notes: RefCell::default() }
     }
 
     /// Reads it in the first of these formats that it has; `what` is what they hold.
@@ -118,7 +116,7 @@ impl<'a> Input<'a> {
     ) -> Result<Vec<Sheet>, Wrong> {
         self.must_be_text()?;
         self.at_most(MOST_LINES)?;
-        let plain = || Sheet::read(self.text, self.is_whole, &is_head);
+        let plain = || Sheet::read(self.text, &is_head);
         // A table within a quoted cell is a text of that cell.
         let has_table = |text: &str| markdown::tables(text).next().is_some();
         let is_outer = |sheet: &Sheet| sheet.rows.iter().any(|(_, row)| row.iter().any(has_table));
@@ -128,7 +126,7 @@ impl<'a> Input<'a> {
         let mut sheets = Vec::from_iter(outer);
         if sheets.is_empty() {
             for table in markdown::tables(self.text) {
-                sheets.extend(Sheet::read(&table, self.is_whole, &is_head)?);
+                sheets.extend(Sheet::read(&table, &is_head)?);
             }
         }
         if sheets.is_empty() {

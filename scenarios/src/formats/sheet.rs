@@ -60,16 +60,12 @@ impl Sheet {
         text: &str,
         is_head: impl Fn(&StringRecord, Option<&StringRecord>) -> bool,
     ) -> Result<Option<Self>, Wrong> {
-        Self::read(text, true, &is_head)
+        Self::read(text, &is_head)
     }
 
-    /// The same; without `has_margins`, comments and totals are rows like others.
-    pub(crate) fn read(
-        text: &str,
-        has_margins: bool,
-        is_head: IsHead<'_>,
-    ) -> Result<Option<Self>, Wrong> {
-        let read = |separator, rows| Self::with(text, separator, has_margins, is_head, rows);
+    /// The same for a test of the head that is borrowed.
+    pub(crate) fn read(text: &str, is_head: IsHead<'_>) -> Result<Option<Self>, Wrong> {
+        let read = |separator, rows| Self::with(text, separator, is_head, rows);
         // A separator that is none leaves fewer cells, or rows that do not fit to the names.
         let fits = |separator| {
             let sheet = read(separator, SAMPLE)?;
@@ -80,39 +76,31 @@ impl Sheet {
         let Some(mut sheet) = best.and_then(|(_, separator)| read(separator, usize::MAX)) else {
             return Ok(None);
         };
-        if has_margins {
-            sheet.leave_out_margins();
-        }
+        sheet.leave_out_margins();
         sheet.overlong().map_or(Ok(Some(sheet)), Err)
     }
 
-    fn with(
-        text: &str,
-        separator: u8,
-        has_comments: bool,
-        is_head: IsHead<'_>,
-        most: usize,
-    ) -> Option<Self> {
+    fn with(text: &str, separator: u8, is_head: IsHead<'_>, most: usize) -> Option<Self> {
         let mut reader = csv::ReaderBuilder::new();
         let reader = reader.has_headers(false).flexible(true).trim(csv::Trim::All);
         let records = reader.delimiter(separator).from_reader(text.as_bytes()).into_records();
         // The text is in memory and valid, and rows may have any length: nothing is left to go wrong.
         let mut records = records.map_while(Result::ok).filter(|row| !is_empty(row)).peekable();
-        let is_comment = |row: &StringRecord| has_comments && margins::is_comment(row);
         let mut titles = 0;
         while titles < MOST_TITLES {
             let names = records.next()?;
             // NumPy writes the names as the last comment, just above the numbers.
             let has_numbers = |row: &StringRecord| {
-                !is_comment(row)
+                !margins::is_comment(row)
                     && row.iter().any(|it| it.parse::<f64>().is_ok())
                     && !is_head(row, None)
             };
-            if (!is_comment(&names) || records.peek().is_some_and(has_numbers))
+            if (!margins::is_comment(&names) || records.peek().is_some_and(has_numbers))
                 && is_head(&names, records.peek())
             {
                 let rows = records.take(most).map(|row| (line(&row), row));
-                let (comments, rows): (Vec<_>, Vec<_>) = rows.partition(|(_, row)| is_comment(row));
+                let (comments, rows): (Vec<_>, Vec<_>) =
+                    rows.partition(|(_, row)| margins::is_comment(row));
                 let left_out =
                     comments.iter().map(|(line, _)| (*line, "a comment is left out")).collect();
                 return Some(Self {
@@ -122,7 +110,7 @@ impl Sheet {
                     left_out,
                 });
             }
-            titles += usize::from(!is_comment(&names));
+            titles += usize::from(!margins::is_comment(&names));
         }
         None
     }

@@ -18,14 +18,14 @@ use sim_core::setup::region_of;
 use sim_core::setup::{NetworkSpec, Setup};
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
+use sim_core::workload::Workload;
 
 pub(crate) use crate::base::assumed::{Assumed, DEFAULT};
 use crate::base::diagnostic::{Diagnostic, clean, did_you_mean};
 use crate::base::document::{items, items_at, read_at, splice, text_of};
 use crate::base::numbers::{spoken, spoken_range, times};
 use crate::load::data::settings_at;
-use crate::load::defaults::has_current_rules;
-use crate::load::draft::provenance::Provenance;
+use crate::load::own_keys::schemas;
 use crate::load::places::{self, PLACES};
 use crate::load::variant;
 use crate::load::{form, pace, regions};
@@ -40,7 +40,8 @@ pub(crate) use timing::Timing;
 /// All that was derived for one point.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Derived {
-    pub(crate) provenance: Provenance,
+    /// Whether Synod wrote its settings, for a run that it has made. Nothing is then derived or assumed.
+    pub(crate) is_stored: bool,
     pub(crate) assumed: Vec<Assumed>,
     /// What was changed because an earlier release wrote it, a line for each.
     pub(crate) notes: Vec<String>,
@@ -143,7 +144,7 @@ pub(crate) fn fill_in_nodes(root: &mut Settings, entry: &Entry) -> Vec<Assumed> 
     derivation.assumed
 }
 
-/// Fills in nothing but the moments of faults, which have no earlier default.
+/// Fills in nothing but the moments of faults, which somebody may have added to a stored run.
 pub(crate) fn fill_in_moments(root: &mut Settings, entry: &Entry) {
     let is_open = |fault: &Settings| {
         // A fault that nobody wrote comes from `shrink`, which has to keep its time.
@@ -170,6 +171,11 @@ pub(crate) fn has_steps(root: &Settings) -> bool {
 /// The usual number of nodes of a protocol with default settings.
 pub(crate) fn usual_nodes(entry: &Entry) -> u32 {
     Derivation { root: &mut Settings::empty(), entry, assumed: Vec::new() }.size(1)
+}
+
+/// The workload of a document, with the defaults of its problem and nothing derived.
+pub(crate) fn usual_workload(root: &mut Settings, entry: &Entry) -> Option<Workload> {
+    Some(Derivation { root, entry, assumed: Vec::new() }.own_trial()?.workload().clone())
 }
 
 impl Derivation<'_> {
@@ -235,7 +241,10 @@ impl Derivation<'_> {
         }
         regions::deal_out(self.root);
         let path = "protocol.first_leader";
-        let is_open = self.root.at(path).is_some_and(|it| it.origin == Origin(0));
+        let usual = schemas(self.entry).get("first_leader").map(|schema| schema["default"] == 0);
+        let is_open = self.root.at(path).map_or(usual == Some(true), |it| {
+            it.origin == Origin(0) && it.value == Value::Integer(0)
+        });
         let has_first = |region: &&String| {
             let nodes = self.root.at("network.regions").and_then(|it| it.get(region));
             nodes.map(items).unwrap_or_default().iter().any(|node| text_of(node) == Some("n0"))
@@ -385,8 +394,7 @@ impl Derivation<'_> {
 
     /// Names the defaults of the workload that are known to decide comparisons.
     fn load(&mut self) {
-        let is_current = has_current_rules(self.root);
-        if self.entry.name == "plumtree" && is_current && !self.has("workload.operations") {
+        if self.entry.name == "plumtree" && !self.has("workload.operations") {
             self.assume(
                 "workload.start",
                 json!(OVERLAY_STANDS),

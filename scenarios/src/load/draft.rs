@@ -3,7 +3,6 @@
 //! Before them, `short_form` turns the words of a command line into `--set` and `--over`. After them,
 //! `point::build` reads the tree into a `Setup` and an experiment.
 
-pub(crate) mod provenance;
 pub(crate) mod file;
 pub(crate) mod scenario;
 pub(crate) mod point;
@@ -13,26 +12,22 @@ mod mechanism;
 mod team;
 pub(crate) mod example;
 pub(crate) mod compared;
-mod repair;
 
 use sim_core::settings::Settings;
 
 use self::Pass::{Always, IfFresh};
-use self::provenance::Provenance;
 use crate::base::diagnostic::{Diagnostic, draw};
 use crate::base::error::Error;
 use crate::base::sources::Sources;
+use crate::migrate;
 
 /// The passes over each file. A file that it extends goes through the whole list first.
 const FILE: &[fn(&mut Draft<file::Context<'_>>) -> Step] = &[
-    file::pin_rules_of_shrunk_files,
     file::expand_short_form,
-    file::pin_clients_of_shrunk_files,
-    repair::restore_size_of_kept_case,
+    migrate::cases::read_header,
     file::read_data_files,
-    repair::reopen_stored_example,
+    migrate::repairs::reopen_stored_example,
     file::merge_extended_file,
-    file::choose_defaults_by_form,
     file::append_lists,
 ];
 
@@ -41,9 +36,10 @@ const SCENARIO: &[fn(&mut Draft<scenario::Context<'_>>) -> Step] = &[
     example::open_template,
     scenario::merge_profile,
     scenario::merge_command_line,
+    migrate::rules::replace,
     example::drop_example,
     scenario::replace_size,
-    scenario::restore_earlier_default_scenario,
+    migrate::defaults::of_default_scenario,
     scenario::expand_each_region,
     scenario::expand_limits,
     scenario::read_answers,
@@ -51,14 +47,13 @@ const SCENARIO: &[fn(&mut Draft<scenario::Context<'_>>) -> Step] = &[
 
 /// The passes over each point, which has the values of its axes.
 ///
-/// A new assumption about a missing key must be `IfFresh`, or it changes what stored runs mean. The other passes read
-/// what is written, or fill in keys that every stored run has.
+/// A stored run has all the settings that acted on it, so a missing key had no effect. An assumption about such a key
+/// must be `IfFresh`, or it changes what stored runs mean. The other passes read what is written, or fill in keys that
+/// every stored run has.
 const POINT: &[Pass] = &[
-    Always(point::choose_rules),
-    IfFresh(point::name_defaults),
-    Always(point::apply_first_defaults),
     Always(point::choose_protocol),
-    Always(repair::drop_time_of_election),
+    Always(migrate::repairs::drop_time_of_election),
+    Always(migrate::defaults::before_preset),
     Always(mechanism::complete_team),
     Always(point::expand_faults),
     Always(compared::match_sides),
@@ -67,13 +62,15 @@ const POINT: &[Pass] = &[
     Always(team::cast_roles),
     Always(voters::read_voters),
     Always(point::apply_preset),
+    Always(migrate::defaults::after_preset),
+    IfFresh(point::assume_page_cache),
     Always(sites::deploy),
     IfFresh(sites::assume_voters),
     Always(sites::finish_deployment),
     IfFresh(sites::place_clients),
-    Always(point::derive_cluster),
+    IfFresh(point::derive_cluster),
     IfFresh(point::assume_pace),
-    Always(point::derive_load),
+    IfFresh(point::derive_load),
     IfFresh(team::assume_victims),
     Always(team::arm_liars),
     IfFresh(sites::assume_lag),
@@ -88,20 +85,20 @@ enum Pass {
     IfFresh(fn(&mut Draft<point::Context>) -> Step),
 }
 
-/// The passes over a point of this provenance, in their order.
-fn passes_of(provenance: Provenance) -> Vec<fn(&mut Draft<point::Context>) -> Step> {
+/// The passes over a point, in their order.
+fn passes_of(is_stored: bool) -> Vec<fn(&mut Draft<point::Context>) -> Step> {
     let mut passes = Vec::new();
     for pass in POINT {
-        match (pass, provenance) {
-            (Always(pass), _) | (IfFresh(pass), Provenance::Fresh) => passes.push(*pass),
-            (IfFresh(_), Provenance::Stored) => {}
+        match pass {
+            IfFresh(_) if is_stored => {}
+            Always(pass) | IfFresh(pass) => passes.push(*pass),
         }
     }
     passes
 }
 
 /// The result of a pass. An error ends the list; what lets it go on is added to [`Draft::errors`].
-type Step = Result<(), LayerError>;
+pub(crate) type Step = Result<(), LayerError>;
 
 /// A tree of settings, with what the passes of one list know beside it.
 pub(crate) struct Draft<C> {
@@ -124,7 +121,7 @@ impl<C> Draft<C> {
     }
 
     /// Sets a value unless the scenario has one.
-    fn set_default(&mut self, path: &str, value: &serde_json::Value) {
+    pub(crate) fn set_default(&mut self, path: &str, value: &serde_json::Value) {
         crate::base::values::set_default(&mut self.root, path, value);
     }
 

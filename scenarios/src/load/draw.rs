@@ -10,7 +10,6 @@ use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
 use crate::base::lists::push_new;
-use crate::load::defaults::{Change, Defaults};
 use crate::load::schema;
 
 /// The most points that are drawn for each combination of the axes.
@@ -19,9 +18,6 @@ pub(crate) const MOST_DRAWS: usize = 10_000;
 /// The settings that can be drawn for a protocol.
 pub(crate) struct Draw {
     settings: Vec<Drawable>,
-    /// Whether every other draw takes all values alike often. Some bugs need several rare settings at
-    /// once, and others one rare setting among usual ones.
-    has_wild: bool,
 }
 
 /// A setting with the value that it has in the scenario, and those that it can get.
@@ -35,40 +31,22 @@ struct Drawable {
 /// a scenario break, or brings back a known bug: `false`.
 const MARK: &str = "x-drawn";
 
-/// What the schema of a setting says that earlier releases did not have: the version of the defaults since
-/// which it is drawn.
-const SINCE: &str = "x-drawn-since";
-
 impl Draw {
-    /// What can be drawn around the resolved settings of a scenario, whose defaults have this version. What
-    /// the scenario itself sets stays, but for the number of nodes.
-    pub(crate) fn around(
-        entry: &Entry,
-        resolved: &Json,
-        defaults: u32,
-        is_set: impl Fn(&str) -> bool,
-    ) -> Self {
-        let defaults = Defaults(defaults);
-        let is_first = !defaults.has(Change::DrawsLoads);
-        let is_fourth = !defaults.has(Change::DrawsWidely);
+    /// What can be drawn around the resolved settings of a scenario. What the scenario itself sets stays,
+    /// but for the number of nodes.
+    pub(crate) fn around(entry: &Entry, resolved: &Json, is_set: impl Fn(&str) -> bool) -> Self {
         let ([own, load], definitions) = schema::own_keys(entry);
         let mut settings = Vec::new();
         let mut add = |section: &str, key: &str, schema: &Json| {
             let own = &resolved[section][key];
-            let mut words = words(schema, &definitions);
-            words.retain(|word| defaults.draws_word(word));
+            let words = words(schema, &definitions);
             let values = match own {
-                // Words of a setting without a value stand for another behaviour.
-                Json::Null if is_first => Vec::new(),
                 Json::Null if words.is_empty() => examples(schema, &definitions),
                 _ if words.len() > 1 => words,
-                _ if key == "nodes" && !is_fourth => sizes(own),
+                _ if key == "nodes" => sizes(own),
                 // A number that switches something off.
-                _ if *own == json!(0) && defaults.has(Change::DrawsFromZero) => {
-                    [0, 1, 2, 8].map(|it| json!(it)).into()
-                }
-                _ if is_first || key == "nodes" => near(own),
-                _ if !is_fourth && is_share(own) => shares(own),
+                _ if *own == json!(0) => [0, 1, 2, 8].map(|it| json!(it)).into(),
+                _ if is_share(own) => shares(own),
                 _ => around(own),
             };
             let bounds = Bounds::of(schema);
@@ -77,31 +55,28 @@ impl Draw {
                 .filter(|value| bounds.as_ref().is_none_or(|bounds| bounds.contain(value)))
                 .collect();
             let path = format!("{section}.{key}");
-            let is_fixed = !is_first && key != "nodes" && is_set(&path);
-            let is_old = schema[SINCE].as_u64().is_none_or(|since| u64::from(defaults.0) >= since);
-            let is_drawn = schema[MARK] != json!(false) && is_old && defaults.draws(key);
+            let is_fixed = key != "nodes" && is_set(&path);
+            let is_drawn = schema[MARK] != json!(false);
             if values.len() > 1 && is_drawn && !is_fixed {
                 settings.push(Drawable { path, own: own.clone(), values });
             }
         };
         add("protocol", "nodes", &Json::Null);
         own.iter().for_each(|(key, schema)| add("protocol", key, schema));
-        if !is_first {
-            load.iter().for_each(|(key, schema)| add("workload", key, schema));
-        }
+        load.iter().for_each(|(key, schema)| add("workload", key, schema));
         let load = &resolved["workload"];
         let rate = &load["rate"];
         // Where each client asks once, all ask at the start, before anything has failed.
         let requests = load["requests"].as_u64();
         let is_once = rate.is_null() && requests.is_some() && requests <= load["clients"].as_u64();
-        let values = match is_once && defaults.has(Change::SpreadsRequests) {
+        let values = match is_once {
             true => ["1/s", "5/s", "50/s"].map(|rate| json!(rate)).into(),
             false => rates(rate),
         };
-        if !(is_fourth || values.is_empty() || is_set("workload.rate")) {
+        if !values.is_empty() && !is_set("workload.rate") {
             settings.push(Drawable { path: "workload.rate".to_owned(), own: rate.clone(), values });
         }
-        Self { settings, has_wild: !is_fourth }
+        Self { settings }
     }
 
     /// The settings of the scenario itself, by path.
@@ -128,7 +103,8 @@ impl Draw {
     /// The settings of a draw. Half of them are those of the scenario, but for every other draw.
     pub(crate) fn settings(&self, number: u64) -> Vec<(String, Json)> {
         let mut random = Streams::new(number).chacha(Stream::Load, 0);
-        let is_wild = self.has_wild && number % 2 == 1;
+        // Some bugs need several rare settings at once, and others one rare setting among usual ones.
+        let is_wild = number % 2 == 1;
         let mut drawn = |it: &Drawable| {
             let values = it.values.len() as u64;
             let place = random.below(if is_wild { values } else { 2 * values }) as usize;
@@ -251,7 +227,7 @@ mod tests {
         let own = json!({
             "nodes": 5, "heartbeat": "50ms", "pre_vote": false, "election_timeout": "150ms..250ms"
         });
-        let draw = Draw::around(raft, &json!({ "protocol": own }), 5, |_| false);
+        let draw = Draw::around(raft, &json!({ "protocol": own }), |_| false);
         assert_eq!(draw.settings(7), draw.settings(7));
         let seen = |path: &str| {
             let all = (0..200).flat_map(|number| draw.settings(number));
@@ -266,35 +242,25 @@ mod tests {
         assert_eq!(seen("protocol.pre_vote"), ["false", "true"]);
         let timeouts = ["\"150ms..160ms\"", "\"150ms..250ms\"", "\"150ms..500ms\""];
         assert_eq!(seen("protocol.election_timeout"), timeouts);
-        let fixed = Draw::around(raft, &json!({ "protocol": own }), 4, |_| true);
+        let fixed = Draw::around(raft, &json!({ "protocol": own }), |_| true);
         assert!(fixed.own().iter().all(|(path, _)| path == "protocol.nodes"));
         // Only requests that all come at the start are spread over time.
-        let has_rate = |defaults, requests: u32| {
+        let has_rate = |requests: u32| {
             let load = json!({ "clients": 5, "requests": requests });
             let all = json!({ "protocol": own, "workload": load });
-            let draw = Draw::around(raft, &all, defaults, |_| false);
+            let draw = Draw::around(raft, &all, |_| false);
             (0..50)
                 .flat_map(|number| draw.settings(number))
                 .any(|(path, _)| path == "workload.rate")
         };
-        assert_eq!([has_rate(6, 5), has_rate(6, 50), has_rate(5, 5)], [true, false, false]);
-        // Earlier releases drew fewer settings, and no ranges.
-        let is_drawn = |defaults, key: &str| {
-            let draw = Draw::around(raft, &json!({ "protocol": own }), defaults, |_| false);
-            (0..200).flat_map(|number| draw.settings(number)).any(|(path, _)| path == key)
-        };
-        assert!(is_drawn(5, "protocol.snapshot_after") && !is_drawn(4, "protocol.snapshot_after"));
-        // What is off is switched on since the seventh version.
+        assert_eq!([has_rate(5), has_rate(50)], [true, false]);
+
+        // What is off is switched on.
         let swim = registry::entries().iter().find(|entry| entry.name == "swim").expect("swim");
-        let switched_on = |defaults| {
-            let own = json!({ "protocol": { "nodes": 5, "local_health": 0 } });
-            let draw = Draw::around(swim, &own, defaults, |_| false);
-            let all = (0..200).flat_map(|number| draw.settings(number));
-            all.filter(|(path, value)| path == "protocol.local_health" && *value != json!(0))
-                .count()
-        };
-        assert_eq!((switched_on(6), switched_on(7) > 50), (0, true));
-        let first = Draw::around(raft, &json!({ "protocol": own }), 3, |_| true);
-        assert!(first.own().iter().all(|(path, _)| path != "protocol.election_timeout"));
+        let own = json!({ "protocol": { "nodes": 5, "local_health": 0 } });
+        let draw = Draw::around(swim, &own, |_| false);
+        let all = (0..200).flat_map(|number| draw.settings(number));
+        let on = all.filter(|(path, value)| path == "protocol.local_health" && *value != json!(0));
+        assert!(on.count() > 50);
     }
 }

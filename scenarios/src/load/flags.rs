@@ -7,8 +7,8 @@ use sim_core::simulation::Entry;
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{entry_mut, items_at, splice, take, text_of};
 use crate::base::values::{plain, settings_at};
-use crate::load::defaults::schemas;
 use crate::load::draft::compared::COMPARED;
+use crate::load::own_keys::schemas;
 use crate::systems::flag::{Flag, Given};
 use crate::systems::{self, SYSTEMS, System};
 

@@ -1,7 +1,4 @@
 //! The short form of a scenario file, written out as the long one that all other modules read.
-//!
-//! The form also tells the defaults: a file with `nodes` at its top, or with `protocol` as a name or a list of
-//! names, has the newest ones.
 
 use std::collections::BTreeMap;
 
@@ -53,11 +50,6 @@ pub(crate) const TIMES: [&str; 4] = ["at", "for", "every", "until"];
 /// Whether a fault that [`faults`] has written out affects 0 nodes.
 pub(crate) fn has_no_target(fault: &Settings) -> bool {
     fault.get("target").and_then(text_of) == Some("0 random")
-}
-
-/// Whether a file is in the form that has the newest defaults.
-pub(crate) fn is_new(root: &Settings) -> bool {
-    root.get("nodes").is_some() || root.get("protocol").is_some_and(is_names)
 }
 
 fn is_names(settings: &Settings) -> bool {

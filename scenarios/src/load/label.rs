@@ -14,10 +14,10 @@ use crate::base::diagnostic::{clean, clipped};
 use crate::base::document::{items, text_of};
 use crate::base::setting_names::{LISTS, first_step, short_setting};
 use crate::base::values::{plain, text};
-use crate::load::defaults::schemas;
 use crate::load::form;
 use crate::load::form::is_reserved;
 use crate::load::identity::{identity, names_preset};
+use crate::load::own_keys::schemas;
 use crate::load::point::Point;
 use crate::team::panel;
 

@@ -11,7 +11,6 @@ use sim_core::setup::Setup;
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use super::defaults::NEWEST;
 use super::derived::{Assumed, DEFAULT};
 use super::variant;
 use crate::base::diagnostic::{Diagnostic, clean};
@@ -121,7 +120,6 @@ pub(super) fn lift(root: &mut Settings) {
     let protocol =
         merge(inherited.unwrap_or_else(|| table(origin, [("kind", word(MACHINES, origin))])), own);
     _ = splice(root, "protocol", origin, protocol);
-    set_default(root, "defaults", &json!(NEWEST));
 }
 
 /// The seeds of a scenario that names none.

@@ -7,7 +7,7 @@ pub(crate) mod system_file;
 pub(crate) mod as_written;
 pub mod catalog;
 pub mod data;
-pub(crate) mod defaults;
+pub(crate) mod own_keys;
 pub(crate) mod form;
 pub(crate) mod phrase;
 pub(crate) mod limit;

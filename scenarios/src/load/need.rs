@@ -21,8 +21,8 @@ use sim_core::time::Duration;
 
 use crate::base::numbers::spoken;
 use crate::base::values::text;
-use crate::load::defaults::schemas;
 use crate::load::derived::{Assumed, DEFAULT};
+use crate::load::own_keys::schemas;
 
 /// The entry of a key's schema that states its need.
 pub(crate) const NEEDS: &str = "x-needs";

@@ -10,7 +10,6 @@ use sim_core::meaning::{Described, steady};
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::setup::Gst;
 
-use crate::load::draft::provenance::Provenance;
 use crate::load::expect::{Claim, Expectation, Share};
 use crate::load::point::Point;
 
@@ -104,7 +103,7 @@ fn of(point: &Point, claims: &[&Claim]) -> Owed {
     }
 
     // A stored case was shrunk for one failure. Once that is fixed, it may be too short, and have idle faults.
-    let is_fresh = point.derived.provenance == Provenance::Fresh;
+    let is_fresh = !point.derived.is_stored;
     let is_unstable = point.simulation.setup().gst == Gst::Never;
     let is_of_safety = excluded.contains(&Verdict::Unsafe) || has_property && is_unstable;
     // A run ends at its violation.

@@ -5,7 +5,7 @@ use sim_core::setup::NetworkSpec;
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
-use crate::load::defaults::schemas;
+use crate::load::own_keys::schemas;
 
 /// What the schema of a setting says that has to outlast a round trip: `true`, or `fits` if a shorter one does
 /// no harm that a user has to be told of.

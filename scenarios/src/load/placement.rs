@@ -48,15 +48,6 @@ pub(crate) fn default(root: &Settings, entry: &Entry) -> Option<(&'static str, &
         .then_some(("beside-nodes", "clients beside the nodes"))
 }
 
-/// The value that gives a document the placement of 0.1.6 and earlier, if its default is now another.
-pub(crate) fn earlier(root: &Settings) -> Option<&'static str> {
-    let kind = root.at("protocol.kind").and_then(text_of)?;
-    let entry = registry::entries().iter().find(|entry| entry.name == kind)?;
-    let is_changed =
-        root.at(PLACEMENT).is_none() && can_cut(root) && default(root, entry).is_some();
-    is_changed.then_some(if kind == "primary-backup" { "both-sides" } else { "larger-side" })
-}
-
 /// Whether a document has a partition, a profile that may bring one, or the loss of a region.
 pub(crate) fn can_cut(root: &Settings) -> bool {
     items_at(root, "fault").iter().any(|fault| {

@@ -12,11 +12,8 @@ use std::sync::{Arc, OnceLock};
 use protocols::problem::decision::Answers;
 use records::guard::shielded;
 use serde_json::{Value as Json, json};
-use sim_core::adversary::AttackSpec;
-use sim_core::edition::Edition;
 use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec};
 use sim_core::latency::Latency;
-use sim_core::rng::Ratio;
 use sim_core::settings::{ConfigError, Origin, Settings, Value};
 use sim_core::setup::{MAX_NODES, Setup};
 use sim_core::simulation::{Entry, Simulation};
@@ -30,14 +27,13 @@ use crate::base::values::section;
 pub(crate) use crate::base::values::{argument, read, text};
 pub use crate::base::values::{at, inline, plain, settings};
 use crate::load::data::DRAWN;
-pub(crate) use crate::load::defaults::DEFAULTS;
-use crate::load::defaults::{Change, Defaults, are_earlier, is_earlier, schemas};
 use crate::load::derived::{Assumed, DEFAULT, Derived};
 use crate::load::draft::Draft;
 use crate::load::draft::point::{Context, prepare};
 use crate::load::grid::{Axis, combination};
 use crate::load::identity::RESOLVED_FROM;
 use crate::load::need;
+use crate::load::own_keys::schemas;
 use crate::load::program::PROGRAM;
 pub(crate) use crate::load::program::protocol_of;
 use crate::load::template::{self, Template};
@@ -72,7 +68,6 @@ pub struct Point {
     /// Which `[[fault]]` of the document each entry of the schedule comes from: a profile stands for
     /// many.
     pub places: Vec<usize>,
-    pub(crate) defaults: Defaults,
     /// What the scenario left open.
     pub(crate) derived: Derived,
     /// The recorded answers that its agents give.
@@ -255,20 +250,10 @@ impl Point {
         }
     }
 
-    /// Whether its runs follow the rules of an earlier release.
-    pub(crate) fn has_earlier_rules(&self) -> bool {
-        is_earlier(self.simulation.edition()) || are_earlier(&self.simulation.setup().corrections)
-    }
-
     /// The resolved value of a swept setting; `None` if this point does not sweep it.
     pub fn param(&self, path: &str) -> Option<Json> {
         let place = self.params.iter().position(|(known, _)| known == path)?;
         Some(self.understood[place].clone().unwrap_or_else(|| plain(&self.params[place].1)))
-    }
-
-    /// The version of its defaults.
-    pub const fn defaults(&self) -> u32 {
-        self.defaults.0
     }
 
     /// Whether it asks one agent of recorded answers alone.
@@ -362,9 +347,9 @@ pub fn build(
     params: Vec<(String, Settings)>,
 ) -> Result<Point, Vec<Diagnostic>> {
     let Draft { root: document, mut errors, context } = prepare(document)?;
-    let Context { defaults, edition, entry, mut derived, answers, flags, .. } = context;
+    let Context { entry, mut derived, answers, flags, .. } = context;
     let root = &document;
-    let (setup, places) = setup(root, defaults, &mut errors).unzip();
+    let (setup, places) = setup(root, &mut errors).unzip();
     let places = places.unwrap_or_default();
     let sentences = template::read(root, &mut errors);
     let allow_unsafe = section(root, "allow_unsafe", &mut errors).unwrap_or(false);
@@ -389,11 +374,7 @@ pub fn build(
     if setup.is_none() || !errors.is_empty() {
         return Err(errors);
     }
-    let given_up = if edition >= Edition::V4 {
-        given_up(entry, simulation.as_ref(), workload)
-    } else {
-        Vec::new()
-    };
+    let given_up = given_up(entry, simulation.as_ref(), workload);
     if !given_up.is_empty() {
         let mut setup = simulation.setup().clone();
         setup.check.extend(given_up);
@@ -401,7 +382,6 @@ pub fn build(
         simulation =
             construct(entry, &protocol, workload, setup, root).map_err(|error| vec![error])?;
     }
-    simulation.set_edition(edition);
     let mut allowed = Vec::new();
     for mut error in simulation.config_errors() {
         error.path = at_home(&error.path, &places);
@@ -419,15 +399,15 @@ pub fn build(
             _ => Diagnostic::of_config_error(&error, root),
         });
     }
-    // The first release took `network.latency` for what the regions do not say.
-    if errors.is_empty() && defaults.has(Change::ClientsApart) {
+    // A stored run has used `network.latency` for what its regions do not say.
+    if errors.is_empty() && !derived.is_stored {
         errors.extend(regions::missing(simulation.setup(), root));
     }
     if !errors.is_empty() {
         return Err(errors);
     }
     let resolved = resolve(entry, simulation.as_ref(), allow_unsafe);
-    if defaults.has(Change::Derives) {
+    if !derived.is_stored {
         derived.assumed.extend(need::assumed(entry, root, simulation.setup(), &resolved));
     }
     derived.assumed.extend(super::placement::assumed(root, simulation.as_ref(), &resolved));
@@ -464,7 +444,6 @@ pub fn build(
         allow_unsafe,
         allowed,
         places,
-        defaults,
         derived,
         answers,
         sentences,
@@ -533,7 +512,7 @@ pub(crate) fn fewest_nodes(root: &Settings, faults: &Settings) -> Result<Option<
     let Ok(entry) = protocol_of(root) else { return Ok(None) };
     let root = &mut root.clone();
     // What is wrong with it, [`build`] tells.
-    let _ = presets::apply(root, entry, Defaults(DEFAULTS), &mut |_, _, _| {});
+    let _ = presets::apply(root, entry, &mut |_, _, _| {});
     let wanted = wanted as u32;
     let empty = Settings::empty();
     let protocol = variant::config(root.get("protocol").unwrap_or(&empty), entry);
@@ -557,11 +536,7 @@ pub(crate) fn fewest_nodes(root: &Settings, faults: &Settings) -> Result<Option<
 }
 
 /// The set-up, and for each of its faults which `[[fault]]` it comes from.
-fn setup(
-    root: &Settings,
-    defaults: Defaults,
-    errors: &mut Vec<Diagnostic>,
-) -> Option<(Setup, Vec<usize>)> {
+fn setup(root: &Settings, errors: &mut Vec<Diagnostic>) -> Option<(Setup, Vec<usize>)> {
     let before = errors.len();
     let nodes = nodes(root, errors);
     let horizon = match root.get("horizon") {
@@ -582,10 +557,7 @@ fn setup(
     setup.patience = section(root, "patience", errors);
     setup.linger = section(root, "linger", errors).unwrap_or(LINGER);
     setup.order = section(root, "order", errors);
-    if let Some(corrections) = section(root, "corrections", errors) {
-        setup.corrections = corrections;
-    }
-    setup.check = checked(root, &setup, errors);
+    setup.check = checked(root, errors);
     (setup.budget, setup.excess) = budget(root, errors);
     setup.network = section(root, "network", errors).unwrap_or_default();
     setup.disk = section(root, "disk", errors).unwrap_or_default();
@@ -604,7 +576,7 @@ fn setup(
             }
             None => read::<FaultSpec>(fault, &path, root, errors).into_iter().collect(),
             Some(_) => match read::<ProfileSpec>(fault, &path, root, errors) {
-                Some(profile) => of_profile(profile, defaults, root, &mut setup),
+                Some(profile) => of_profile(profile, root, &mut setup),
                 None => Vec::new(),
             },
         };
@@ -617,12 +589,9 @@ fn setup(
 }
 
 /// The properties that are checked whether the protocol promises them or not: those in `check`, and those of
-/// which something is expected. Earlier releases checked no others than were promised.
-fn checked(root: &Settings, setup: &Setup, errors: &mut Vec<Diagnostic>) -> Vec<String> {
+/// which something is expected.
+fn checked(root: &Settings, errors: &mut Vec<Diagnostic>) -> Vec<String> {
     let mut names: Vec<String> = section(root, "check", errors).unwrap_or_default();
-    if setup.corrections.is_empty() {
-        return names;
-    }
     let Some(Value::List(expectations)) = root.get("expect").map(|it| &it.value) else {
         return names;
     };
@@ -658,22 +627,9 @@ fn budget(root: &Settings, errors: &mut Vec<Diagnostic>) -> (Option<u32>, u32) {
 
 /// The faults of a profile. Where nodes crash, syncs take time unless the scenario says how long: what is
 /// said before it is written can be lost only so.
-fn of_profile(
-    profile: ProfileSpec,
-    defaults: Defaults,
-    root: &Settings,
-    setup: &mut Setup,
-) -> Vec<FaultSpec> {
+fn of_profile(profile: ProfileSpec, root: &Settings, setup: &mut Setup) -> Vec<FaultSpec> {
     let mut faults = profile.faults(setup.horizon);
     setup.excess = setup.excess.max(profile.excess());
-    if !defaults.has(Change::SelectiveLiars) {
-        let is_always = |conduct: &Option<AttackSpec>| {
-            conduct.as_ref().is_none_or(|attack| attack.probability == Ratio::ALWAYS)
-        };
-        faults.retain(
-            |spec| !matches!(&spec.fault, Fault::Corrupt { conduct, .. } if !is_always(conduct)),
-        );
-    }
     let is_set = |path: &str, value: Value| root.at(path).is_some_and(|it| it.value == value);
     // A program without a disk promises nothing about restarts.
     if is_set("protocol.kind", Value::Text(PROGRAM.to_owned()))
@@ -683,11 +639,7 @@ fn of_profile(
             !matches!(spec.fault, Fault::Crash { .. } | Fault::Churn { .. } | Fault::Disk { .. })
         });
     }
-    if !defaults.has(Change::LinkFaultsOfProfiles) {
-        faults.retain(|spec| !matches!(spec.fault, Fault::Link { .. }));
-    }
-    if defaults.has(Change::SyncsTakeTime)
-        && root.at("disk.sync").is_none()
+    if root.at("disk.sync").is_none()
         && faults.iter().any(|spec| matches!(spec.fault, Fault::Crash { .. }))
     {
         setup.disk.sync = Latency::Uniform(DurationRange::from_millis(1, 5));
@@ -766,7 +718,7 @@ fn resolve(entry: &Entry, simulation: &dyn Simulation, allow_unsafe: bool) -> Js
             excess => json!(format!("+{excess}")),
         },
         "allow_unsafe": allow_unsafe,
-        "corrections": setup.corrections,
+        "stored": true,
         "protocol": protocol,
         "network": setup.network,
         "disk": setup.disk,
@@ -777,10 +729,6 @@ fn resolve(entry: &Entry, simulation: &dyn Simulation, allow_unsafe: bool) -> Js
         "limits": setup.limits,
         "workload": workload,
     });
-    // Texts of the third edition stay as that release wrote them, and so do the names of its folders.
-    if simulation.edition() > Edition::V3 {
-        root["edition"] = json!(simulation.edition());
-    }
     if let Some(order) = &setup.order {
         root["order"] = json!(order);
     }

@@ -8,39 +8,8 @@ use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::read_at;
 use crate::base::values::{plain, set, text};
 use crate::load::data::settings_at;
-use crate::load::defaults::{Defaults, has_current_rules};
 use crate::systems::rules::Follower;
 use crate::systems::{self, System};
-
-/// Settings that presets have only since the fourth edition.
-const NEW_KEYS: &[&str] = &[
-    "start_up",
-    "peer_timeout",
-    "dial_timeout",
-    "timers",
-    "leader_lease",
-    "leader_writes",
-    "transfer",
-    "confirmations",
-    "retransmit_scale",
-    "gossip_interval",
-    "transfer_on_stop",
-    "transfer_on_removal",
-    "catch_up",
-    "hint_replay",
-    "hint_capacity",
-    "batch",
-    "num_tokens",
-    "driver",
-    "write_timeout",
-    "read_timeout",
-    "phi_threshold",
-    REQUEST_TIMEOUT,
-    "submit",
-    "empty_blocks",
-    "flush_throttle",
-    "gossip_sleep",
-];
 
 const REQUEST_TIMEOUT: &str = "request_timeout";
 
@@ -48,7 +17,7 @@ pub(super) fn table(text: &str) -> serde_json::Map<String, serde_json::Value> {
     toml::from_str(text).expect("a test reads all presets")
 }
 
-/// Writes the settings out for which `protocol.like` stood in this version of the defaults; what the scenario
+/// Writes the settings out for which `protocol.like` stands; what the scenario
 /// itself sets stays, and what the system derives from that follows it. `on_derived` gets the path, the words and the reason
 /// of each such value. Returns the system that the settings stand for.
 ///
@@ -57,10 +26,8 @@ pub(super) fn table(text: &str) -> serde_json::Map<String, serde_json::Value> {
 pub(crate) fn apply(
     document: &mut Settings,
     entry: &Entry,
-    defaults: Defaults,
     on_derived: &mut dyn FnMut(String, String, &'static str),
 ) -> Result<Option<&'static System>, Diagnostic> {
-    let is_old = !has_current_rules(document);
     let timeout = read_at::<Duration>(document, "workload.timeout");
     let timeout = timeout.filter(|time| !time.is_zero()).map(|time| serde_json::json!(time));
     // Without presets the key is unknown, like any other.
@@ -77,9 +44,7 @@ pub(crate) fn apply(
         return Err(Diagnostic::new("E0110", "wrong value for `protocol.like`", origin)
             .label(format!("one of: {}", names.join(", "))));
     };
-    let renamed = systems::SYSTEMS.iter().find(|system| system.old_name == Some(name));
-    let today = renamed.map_or(name.as_str(), |system| system.name);
-    let Some(preset) = entry.presets.iter().find(|preset| preset.name == today) else {
+    let Some(preset) = entry.presets.iter().find(|preset| preset.name == name) else {
         let title = format!("unknown preset `{}` of {}", clean(name), entry.name);
         return Err(Diagnostic::unknown("E0110", title, origin, name, &names));
     };
@@ -89,10 +54,6 @@ pub(crate) fn apply(
     let mut settings = table(preset.settings);
     // The values of a user's own presets are the user's.
     let system = systems::find(preset.name);
-    if is_old && let Some(system) = system {
-        settings.retain(|key, _| !NEW_KEYS.contains(&key.as_str()));
-        settings.extend(table(system.old_values));
-    }
     // The user's timeout for a request also holds for a client that has one of its own.
     let client = written.get("client").or_else(|| settings.get("client"));
     let has_own =
@@ -103,10 +64,7 @@ pub(crate) fn apply(
     }
     let followers =
         system.map(|it| it.followers(&written, &settings.clone().into())).unwrap_or_default();
-    let has_key = |key: &str| !is_old || key.starts_with("workers.") || settings.contains_key(key);
-    let followers: Vec<_> = followers.into_iter().filter(|it| has_key(&it.key)).collect();
-    let is_known = |(key, _): &(String, _)| defaults.presets(key);
-    for (key, value) in settings.into_iter().filter(is_known) {
+    for (key, value) in settings {
         let settings = settings_at(&value, origin);
         protocol.entry(key).or_insert(Field { key: origin, settings });
     }
@@ -116,14 +74,14 @@ pub(crate) fn apply(
         set(document, &path, &value, origin);
         on_derived(path, format!("{} {}", key.replace('_', " "), text(&value)), reason);
     }
-    Ok(system.filter(|_| !is_old))
+    Ok(system)
 }
 
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
 
-    use crate::load::defaults::schemas;
+    use crate::load::own_keys::schemas;
     use crate::load::point::{build, settings};
 
     #[test]
@@ -158,39 +116,6 @@ mod tests {
             point.resolved()["protocol"]["election_timeout"].clone()
         };
         assert_eq!(timeout("cockroach"), timeout("cockroachdb"));
-    }
-
-    #[test]
-    fn a_scenario_of_an_earlier_release_keeps_the_preset_of_that_time() {
-        let changes_at = |defaults: u32, like: &str| {
-            let protocol = serde_json::json!({ "kind": "raft", "nodes": 3, "like": like });
-            let document =
-                serde_json::json!({ "horizon": "1s", "defaults": defaults, "protocol": protocol });
-            let point = build("", settings(&document), Vec::new()).expect("a preset");
-            point.resolved()["protocol"]["member_changes_at"].clone()
-        };
-        assert_eq!([5, 6].map(|defaults| changes_at(defaults, "etcd")), ["append", "apply"]);
-        assert_eq!(changes_at(6, "consul"), "append");
-    }
-
-    #[test]
-    fn a_stored_run_keeps_the_preset_of_its_edition() {
-        let resolved = |kind: &str, like: &str, edition: u8| {
-            let protocol = serde_json::json!({ "kind": kind, "nodes": 3, "like": like });
-            let document =
-                serde_json::json!({ "horizon": "1s", "edition": edition, "protocol": protocol });
-            build("", settings(&document), Vec::new()).expect("a preset").resolved()
-        };
-        let [old, new] = [3, 4].map(|edition| resolved("raft", "etcd", edition));
-        assert!(old["protocol"]["timers"].is_null() && old["protocol"]["transfer"] == false);
-        assert_eq!(
-            [&old["workload"]["followers"], &new["workload"]["followers"]],
-            ["redirect", "forward"]
-        );
-        assert_eq!(
-            [3, 4].map(|it| resolved("swim", "serf", it)["protocol"]["local_health"].clone()),
-            [8, 7]
-        );
     }
 
     #[test]

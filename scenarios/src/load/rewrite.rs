@@ -10,7 +10,7 @@ const FIRST: [&str; 9] =
     ["name", "title", "answer", "known", "extends", "protocol", "nodes", "regions", "duration"];
 
 /// The text in the short form, with `defaults` if that is given; `None` if it is no TOML.
-pub(crate) fn shortened(text: &str, defaults: Option<u32>) -> Option<String> {
+pub(crate) fn shortened(text: &str) -> Option<String> {
     let mut document: DocumentMut = text.parse().ok()?;
     let root = document.as_table_mut();
     let opening = opening(root);
@@ -32,9 +32,6 @@ pub(crate) fn shortened(text: &str, defaults: Option<u32>) -> Option<String> {
         rename(fault, "restart_after", "for");
     }
     expectations(root);
-    if let Some(version) = defaults {
-        root.entry("defaults").or_insert(value(i64::from(version)));
-    }
     let rank = |key: &Key| FIRST.iter().position(|it| *it == key.get()).unwrap_or(FIRST.len());
     root.sort_values_by(|one, _, other, _| rank(one).cmp(&rank(other)));
     let place = root.iter().filter(|(key, _)| FIRST[..2].contains(key)).count();

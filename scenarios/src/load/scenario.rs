@@ -12,7 +12,6 @@ pub(crate) mod selection;
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
-use sim_core::corrections::Correction;
 use sim_core::fault::FaultKind;
 use sim_core::settings::Settings;
 
@@ -28,7 +27,6 @@ use crate::load::catalog::{self, Found};
 #[cfg(feature = "charts")]
 use crate::load::chart::{self, Chart};
 use crate::load::curve;
-use crate::load::defaults::has_current_rules;
 use crate::load::derived::Timing;
 use crate::load::draft::example::{ADAPT, TEMPLATE};
 use crate::load::draft::file::FORMAT_KEY;
@@ -360,9 +358,6 @@ fn read(
     let found = find(reference, None)?;
     let (shown, stem) = (found.shown.clone(), found.stem.clone());
     let mut chain = Chain::default();
-    // Data files are read before the settings with which a stored sweep names its corrections.
-    let corrections = edits.set.iter().rfind(|edit| edit.path() == "corrections");
-    sources.reads_as_stored = corrections.is_some_and(|edit| !edit.value().contains("whole-files"));
     sources.line.clone_from(&edits.line);
     let folder = found.folder.clone();
     let root = extended(found, sources, &mut chain, &mut find)?;
@@ -383,6 +378,7 @@ fn read(
         sources,
         find: &mut find,
         dropped: &mut dropped,
+        ended_axes: &mut chain.ended,
     };
     let (mut root, mut errors) = prepare(root, context)?;
     let spelling = Spelling::of(&root);
@@ -395,16 +391,13 @@ fn read(
     errors.extend(selection::check(&root));
     let (mut axes, exclusions, seeds) = sweep(&root, &mut errors);
     let draws = draws(&root, &mut errors);
-    if has_current_rules(&root) {
-        add_to_fault_axis(&mut axes, &edits.set, sources);
-    }
+    add_to_fault_axis(&mut axes, &edits.set, sources);
     axes.splice(0..0, protocol_axis(&root, &mut errors));
     // Who sets a key means that value, even where the file sweeps over it.
-    let ends_parts = has_current_rules(&root);
     let decides = |path: &str, axis: &Axis| {
         let part = axis.path.strip_prefix(path).filter(|rest| rest.starts_with(['.', '[']));
         path == axis.path
-            || ends_parts && path.starts_with("fault") && part.is_some()
+            || path.starts_with("fault") && part.is_some()
             || (path == "protocol.nodes" && axis.path == grid::TOLERATES)
             || (path == TEAM && ["protocol.nodes", grid::TOLERATES].contains(&axis.path.as_str()))
     };
@@ -415,14 +408,11 @@ fn read(
     let mut fixed: Vec<String> =
         axes.iter().filter(|axis| is_fixed(axis)).map(|axis| axis.path.clone()).collect();
     axes.retain(|axis| !fixed.contains(&axis.path));
-    let corrections: Option<Vec<Correction>> = section(&root, "corrections", &mut errors);
-    if corrections.is_none_or(|all| all.contains(&Correction::OwnValues)) {
-        for (path, note) in std::mem::take(&mut chain.ended) {
-            if axes.iter().any(|axis| axis.path == path) {
-                axes.retain(|axis| axis.path != path);
-                chain.notes.push(note);
-                fixed.push(path);
-            }
+    for (path, note) in std::mem::take(&mut chain.ended) {
+        if axes.iter().any(|axis| axis.path == path) {
+            axes.retain(|axis| axis.path != path);
+            chain.notes.push(note);
+            fixed.push(path);
         }
     }
     for edit in &edits.over {

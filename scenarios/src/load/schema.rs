@@ -8,7 +8,6 @@ use schemars::generate::SchemaSettings;
 use schemars::transform::{RemoveRefSiblings, Transform as _};
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value as Json, json};
-use sim_core::corrections::Correction;
 use sim_core::fault::{FaultKind, FaultSpec, ProfileSpec};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
@@ -16,7 +15,6 @@ use sim_core::workload::Workload;
 
 use crate::base::key::{self, Declared};
 use crate::base::setting_names::{NAMES, SHORT, SHORT_IN_FILES};
-use crate::load::defaults::NEWEST;
 use crate::load::expect;
 use crate::load::flags;
 use crate::load::machines;
@@ -350,19 +348,6 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
                 "expect": { "type": "array", "items": expectation },
             },
         },
-        "defaults": {
-            "type": "integer",
-            "enum": (1..=NEWEST).collect::<Vec<_>>(),
-            "description": "Which defaults hold for missing keys: 8 in the short form, 7 in the long one, 1 those of the first release.",
-        },
-        "corrections": section(
-            generator.subschema_for::<Vec<Correction>>(),
-            "The fixes of the third release that apply; all by default. Only files of earlier releases need this key.",
-        ),
-        "edition": section(
-            generator.subschema_for::<sim_core::edition::Edition>(),
-            "Selects the rules of an earlier release: 4 (today's) by default, or 3 where `corrections` is written. New files need neither key.",
-        ),
         "liveness_timeout": timeout,
         "patience": deprecated(&timeout, "liveness_timeout"),
         "budget": {

@@ -10,7 +10,6 @@ use sim_core::time::Duration;
 
 use crate::base::document::items_at;
 use crate::base::lists::distinct;
-use crate::load::defaults::{Defaults, NEWEST};
 use crate::load::expect::entries;
 use crate::load::grid::Axis;
 use crate::load::need::{NEEDS, Need, PACE_NEEDS, SECTIONS};
@@ -47,8 +46,7 @@ pub(crate) fn notes(root: &Settings, axes: &[Axis], points: &[Point]) -> Vec<Str
             let mut written =
                 own.filter(|it| is_shared || is_in_table(it, section, &key)).peekable();
             let Some(first) = written.peek() else { continue };
-            let mut defaults =
-                vec![default(first, section, &key), json!(Defaults(NEWEST).value(&schema))];
+            let mut defaults = vec![default(first, section, &key)];
             defaults.extend(value_of_preset(first, section, &key));
             let mut is_changed = false;
             let is_met = written.any(|point| {

@@ -17,14 +17,12 @@ pub(crate) const JOBS: [(&str, &str); 2] =
     [("decision", "consensus-voting"), ("shared-state", "configuration-management")];
 
 /// The settings that say how a system is run, checked or shown, and leave it as it is.
-const BESIDE_THE_SYSTEM: [&str; 15] = [
+const BESIDE_THE_SYSTEM: [&str; 13] = [
     "allow_unsafe",
     "answer",
     "append.expect",
     "chart",
     "check",
-    "corrections",
-    "edition",
     "expect",
     "expect_failure",
     "limits",

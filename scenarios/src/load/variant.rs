@@ -15,9 +15,9 @@ use crate::base::edit::Edit;
 use crate::base::registry;
 use crate::base::setting_names::{first_step, path_in_file, stored};
 use crate::base::values::settings;
-use crate::load::defaults::schemas;
 use crate::load::flags;
 use crate::load::identity::RESOLVED_FROM;
+use crate::load::own_keys::schemas;
 use crate::load::vocabulary::Vocabulary;
 use crate::systems;
 

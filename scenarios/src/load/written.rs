@@ -132,6 +132,7 @@ fn merged(reference: &str, edits: &Edits, sources: &mut Sources) -> Result<Setti
         sources,
         find: &mut find,
         dropped: &mut Vec::new(),
+        ended_axes: &mut chain.ended,
     };
     Ok(prepare(root, context)?.0)
 }

@@ -34,11 +34,6 @@ impl fmt::Display for Caveat {
             Self::PlantedBug { scenario, bug } => {
                 write!(f, "{}planted bug: {bug}", prefix(scenario))
             }
-            Self::EarlierRules => write!(
-                f,
-                "The rules of an earlier release apply. For today's, run the scenario without `edition`, \
-                 `corrections` or a generated \"Shrunk from\" header."
-            ),
             Self::OtherVersions { versions } => match &versions[..] {
                 [only] => write!(f, "These runs were made by Synod {only}; this is {ENGINE}."),
                 all => write!(

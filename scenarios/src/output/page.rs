@@ -137,11 +137,10 @@ fn earlier(manifest: &Manifest, plan: &Plan, recipe: &PlanFile) -> Brief {
 }
 
 /// The caveats: the stored ones, after those that an earlier version could not know of.
-fn warnings(manifest: &Manifest, plan: &Plan) -> Vec<String> {
-    use crate::findings::caveat::{Caveat, of_versions};
+fn warnings(manifest: &Manifest) -> Vec<String> {
+    use crate::findings::caveat::of_versions;
     let stored = stored_warnings(manifest);
-    let rules = plan.points.iter().any(|it| it.has_earlier_rules()).then_some(Caveat::EarlierRules);
-    let added = of_versions(manifest.versions()).into_iter().chain(rules);
+    let added = of_versions(manifest.versions()).into_iter();
     let mut all: Vec<String> = added.map(|caveat| caveat.to_string()).collect();
     all.retain(|text| !stored.contains(text));
     all.extend(stored);
@@ -201,7 +200,7 @@ impl Report<'_> {
             question: &deployment::question(&plan.points),
             points: &plan.points,
             pictures: &pictures,
-            caveats: &warnings(manifest, plan),
+            caveats: &warnings(manifest),
             failures: if has_failure { views } else { &[] },
         })?;
         let expectations = self.expectations(manifest)?;

@@ -9,9 +9,7 @@ use std::fs;
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
-use sim_core::corrections::Correction;
 use sim_core::digest::Digest;
-use sim_core::edition::Edition;
 
 use crate::base::edit::Edits;
 use crate::base::error::Error;
@@ -19,15 +17,16 @@ use crate::base::lists::push_new;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::load::catalog::{Found, stored_name};
-use crate::load::defaults::DEFAULTS;
 use crate::load::draft::file::unknown_format;
 use crate::load::moved;
 use crate::load::scenario::{self, Overrides, Recorded, Scenario};
+use crate::migrate;
 use crate::runs::plan::Plan;
 use crate::runs::precision::Precision;
 use crate::runs::results::{self, Folder, MANIFEST, SCHEMA, slug};
 
 /// All that is needed to plan a sweep again.
+#[derive(Clone)]
 pub struct PlanFile {
     /// The digest of what is run.
     pub id: String,
@@ -60,42 +59,25 @@ impl PlanFile {
     /// # Errors
     /// When there is none, it cannot be understood, or is not what was written.
     pub fn read(dir: &Path) -> Result<Self, Error> {
-        let (mut recipe, manifest) = Self::read_unpinned(dir)?;
-        recipe.pin_rules(&manifest["recipe"]);
+        let (mut recipe, manifest) = Self::read_with_manifest(dir)?;
+        migrate::recipes::name_corrections(&manifest, &mut recipe.overrides);
         Ok(recipe)
     }
 
-    /// The recipe in a folder, for runs under today's rules. Its settings keep their meaning.
+    /// The recipe in a folder, for new runs, which assume what its files leave open.
     pub(crate) fn read_for_new_runs(dir: &Path) -> Result<Self, Error> {
-        let (mut recipe, _) = Self::read_unpinned(dir)?;
+        let (mut recipe, _) = Self::read_with_manifest(dir)?;
         recipe.engines.clear();
         Ok(recipe)
     }
 
-    fn read_unpinned(dir: &Path) -> Result<(Self, Json), Error> {
+    fn read_with_manifest(dir: &Path) -> Result<(Self, Json), Error> {
         let manifest = manifest(dir)?.ok_or_else(|| {
             let message = format!("{} has no {MANIFEST}, so it holds no sweep", dir.display());
             Error::usage(message, format!("synod sweep SCENARIO -o {}", dir.display()))
         })?;
         let recipe = parse(&manifest, dir)?;
         Ok((recipe.ok_or_else(|| foreign(dir, "its manifest is incomplete"))?, manifest))
-    }
-
-    /// Selects the rules of the release that stored this recipe, so that its runs repeat.
-    fn pin_rules(&mut self, stored: &Json) {
-        let set = &mut self.overrides.set;
-        let corrections = serde_json::from_value::<Vec<Correction>>(stored["corrections"].clone());
-        let corrections = corrections.unwrap_or_default();
-        if corrections != Correction::ALL && !set.iter().any(|it| it.starts_with("corrections=")) {
-            set.insert(
-                0,
-                format!("corrections={}", crate::load::point::inline(&json!(corrections))),
-            );
-        }
-        let edition = serde_json::from_value(stored["edition"].clone()).unwrap_or(Edition::V3);
-        if edition < Edition::LATEST && !set.iter().any(|it| pins_rules(it)) {
-            set.insert(0, format!("edition={edition}"));
-        }
     }
 
     /// Plans the sweep again, under these seeds or those that it had.
@@ -123,7 +105,10 @@ impl PlanFile {
         if today.as_ref().is_ok_and(|plan| self.id.starts_with(&results::id(plan))) {
             return today;
         }
-        let mut plan = match self.with_stored_answers(dir) {
+        // Today's readers may refuse a data file, which the resolved file has as it was read.
+        let resolved = || super::resolved::scenarios(dir, &self.stems(), &self.scenarios);
+        let stored = self.with_stored_answers(dir).or_else(|| today.is_err().then(resolved)?);
+        let mut plan = match stored {
             Some(scenarios) => {
                 Plan::new(scenarios, Some(seeds.unwrap_or_else(|| self.seeds.clone())))?
             }
@@ -151,29 +136,25 @@ impl PlanFile {
     /// The digest of all that is planned from, but for the seeds: it tells whether somebody changed
     /// the files in the folder.
     fn digest(&self) -> String {
-        self.digest_with(&self.overrides.set)
-    }
-
-    /// The same with other `--set`.
-    fn digest_with(&self, set: &[String]) -> String {
-        self.digest_of(set, |text| {
+        self.digest_of(|text| {
             if moved::is_place(text) { moved::without_folder(text) } else { text.to_owned() }
         })
     }
 
     /// The same of these parts of the texts.
-    fn digest_of(&self, set: &[String], part: fn(&str) -> String) -> String {
+    fn digest_of(&self, part: fn(&str) -> String) -> String {
         let files = self.scenarios.iter().flat_map(|scenario| &scenario.files);
         let texts: Vec<String> = files.map(|found| part(&found.text)).collect();
-        let Overrides { over, profile, .. } = &self.overrides;
+        let Overrides { set, over, profile } = &self.overrides;
         format!("{:016x}", Digest::of(&(texts, set, over, profile)))
     }
 
-    /// Whether an earlier release planned the same under its own rules.
-    pub(crate) fn is_earlier_form_of(&self, today: &Self) -> bool {
-        let (rules, set): (Vec<_>, Vec<_>) =
-            self.overrides.set.iter().cloned().partition(|set| pins_rules(set));
-        !rules.is_empty() && self.digest_with(&set) == today.digest()
+    /// Whether an earlier release planned this from the same files and words.
+    pub(crate) fn is_migrated_form_of(&self, today: &Self) -> bool {
+        let set = migrate::recipes::own_edits(&self.overrides.set);
+        let overrides = Overrides { set, ..self.overrides.clone() };
+        let own = Self { overrides, ..self.clone() };
+        own.overrides.set != self.overrides.set && own.digest() == today.digest()
     }
 
     /// Takes in which builds made more of the runs.
@@ -246,9 +227,6 @@ impl PlanFile {
             "seeds": self.seeds.to_string(),
             "until_ci": self.until.as_ref().map(ToString::to_string),
             "digest": self.digest(),
-            "defaults": DEFAULTS,
-            "corrections": Correction::ALL,
-            "edition": Edition::LATEST,
         })
     }
 }
@@ -351,8 +329,7 @@ fn parse(manifest: &Json, dir: &Path) -> Result<Option<PlanFile>, Error> {
     let mut recipe = whole();
     // Old manifests have no digest, or one that covers the folder of a program.
     let has = |recipe: &PlanFile, digest: &str| {
-        recipe.digest() == digest
-            || recipe.digest_of(&recipe.overrides.set, str::to_owned) == digest
+        recipe.digest() == digest || recipe.digest_of(str::to_owned) == digest
     };
     match (&recipe, json["digest"].as_str()) {
         (Some(recipe), Some(digest)) if !has(recipe, digest) => Err(Error::Foreign {
@@ -367,18 +344,10 @@ fn parse(manifest: &Json, dir: &Path) -> Result<Option<PlanFile>, Error> {
             for found in scenarios.flat_map(|scenario| &mut scenario.files) {
                 found.text = moved::scenario_opened_from(&dir.join(MANIFEST), &found.text);
             }
-            // What an earlier release planned keeps its defaults; the first one named none.
-            let defaults = json["defaults"].as_u64().unwrap_or(1);
-            let is_older = defaults < u64::from(DEFAULTS);
-            if let Some(recipe) = recipe.as_mut().filter(|_| is_older) {
-                recipe.overrides.set.insert(0, format!("defaults={defaults}"));
+            if let Some(PlanFile { scenarios, overrides, .. }) = &mut recipe {
+                migrate::recipes::name_defaults(manifest, scenarios, overrides);
             }
             Ok(recipe)
         }
     }
-}
-
-/// Whether a `--set` names the rules of a release.
-fn pins_rules(set: &str) -> bool {
-    set.starts_with("corrections=") || set.starts_with("edition=")
 }

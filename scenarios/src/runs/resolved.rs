@@ -16,7 +16,6 @@ use crate::base::setting_names::short_setting;
 use crate::base::values::{at, inline, plain, settings, text};
 use crate::load::catalog::{Found, RESOLVED};
 use crate::load::curve::{CURVE, RATE};
-use crate::load::defaults::DEFAULTS;
 use crate::load::derived::Derived;
 use crate::load::identity::RESOLVED_FROM_PATH;
 use crate::load::point::{self, Edit, Point};
@@ -146,8 +145,9 @@ fn changes(old: &Json, new: &Json) -> Vec<(String, Option<Json>)> {
 pub(crate) fn restore(plan: &mut Plan, dir: &Path, stems: &[String]) {
     for (index, stem) in stems.iter().enumerate() {
         let points = &mut plan.points[plan.ranges[index].clone()];
-        let path = dir.join(format!("{stem}{RESOLVED}"));
-        let Some(stored) = stored_points(&path, &plan.scenarios[index], &points[0]) else {
+        let stored = stored_scenario(dir, stem, plan.scenarios[index].recorded());
+        // Up to 0.1.5, a sweep with axes and derived settings stored only what the user had written.
+        let Some(stored) = stored.map(|it| it.points).filter(|it| it[0].derived.is_stored) else {
             continue;
         };
         // The recipe may give other points today, such as other panels of recorded answers.
@@ -161,8 +161,14 @@ pub(crate) fn restore(plan: &mut Plan, dir: &Path, stems: &[String]) {
             all
         };
         if stored[0].is_listed() {
+            let is_drawn = points[0].document().at("sweep.draw").is_some();
             for (point, stored) in points.iter_mut().zip(&stored) {
                 adopt(point, &differences(point, stored));
+                // Today's draws are other ones.
+                if is_drawn {
+                    point.params.clone_from(&stored.params);
+                    point.understood.clone_from(&stored.understood);
+                }
             }
             continue;
         }
@@ -184,26 +190,24 @@ pub(crate) fn answers(dir: &Path, stem: &str) -> Option<String> {
     Some(format!("{PATH}={}", inline(at(&root, PATH)?)))
 }
 
-/// The points of a stored file, read under the rules of today's `first` point.
-fn stored_points(path: &Path, scenario: &Scenario, first: &Point) -> Option<Vec<Point>> {
-    let text = crate::load::moved::opened_from(path, &fs::read_to_string(path).ok()?);
-    let has = |start: &str| text.lines().any(|line| line.starts_with(start));
-    // Up to 0.1.5, a sweep with axes and derived settings stored only what the user had written.
-    let is_complete = ["recovery = ", "[adversary]", "[clock]", "[limits]"].into_iter().all(has);
-    // Settings mean other things under other rules. Only files of the fourth edition name theirs.
-    if !is_complete || has("edition = ") != first.resolved().get("edition").is_some() {
-        return None;
-    }
-    let set = vec![
-        format!("edition={}", first.simulation.edition()),
-        format!("corrections={}", inline(&json!(first.simulation.setup().corrections))),
-        format!("defaults={}", first.defaults().min(DEFAULTS)),
-    ];
-    let shown = path.display().to_string();
-    let found = Found { shown, stem: scenario.name.clone(), text, folder: None };
-    let recorded = Recorded { files: vec![found], ..scenario.recorded() };
-    let overrides = Overrides { set, ..Overrides::default() };
-    Some(scenario::restore(&[recorded], &overrides, false).ok()?.pop()?.points)
+/// The scenarios of a folder as their resolved files give them.
+pub(crate) fn scenarios(
+    dir: &Path,
+    stems: &[String],
+    recorded: &[Recorded],
+) -> Option<Vec<Scenario>> {
+    stems.iter().zip(recorded).map(|(stem, it)| stored_scenario(dir, stem, it.clone())).collect()
+}
+
+fn stored_scenario(dir: &Path, stem: &str, recorded: Recorded) -> Option<Scenario> {
+    let path = dir.join(format!("{stem}{RESOLVED}"));
+    let text = crate::load::moved::opened_from(&path, &fs::read_to_string(&path).ok()?);
+    let (shown, text) = (path.display().to_string(), crate::migrate::rules::stored_text(&text));
+    let found = Found { shown, stem: recorded.name.clone(), text, folder: None };
+
+    let recorded = Recorded { files: vec![found], ..recorded };
+    let scenario = scenario::restore(&[recorded], &Overrides::default(), false).ok()?.pop()?;
+    Some(scenario).filter(|it| !it.points.is_empty())
 }
 
 /// Changes the settings of a point to the stored ones. Its labels, sentences and expectations stay.

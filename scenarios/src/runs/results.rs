@@ -44,9 +44,7 @@ pub fn id(plan: &Plan) -> String {
     let text = |at: usize| {
         let (point, mut resolved) = (&plan.points[at], plan.points[at].resolved());
         // A program is known by the digests of its files, wherever they are.
-        if crate::load::program::has_folder(Some(point.entry.name))
-            && point.simulation.edition() >= sim_core::edition::Edition::V4
-        {
+        if crate::load::program::has_folder(Some(point.entry.name)) {
             resolved["protocol"]["folder"].take();
         }
         // It only names settings that are there anyway.

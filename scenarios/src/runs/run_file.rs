@@ -15,7 +15,6 @@ mod chain;
 #[cfg(test)]
 mod tests;
 
-use std::borrow::Cow;
 use std::fs::{self, File};
 use std::io::Read as _;
 use std::path::Path;
@@ -32,6 +31,7 @@ use crate::base::overwrite::Output;
 use crate::load::moved;
 use crate::load::point::Point;
 use crate::load::scenario::{self, Scenario, resolved_point};
+use crate::migrate::rules::stored_text;
 use crate::runs::results::ENGINE;
 use crate::runs::table::{assumptions, class_word};
 
@@ -247,28 +247,12 @@ impl RunFile {
         )
     }
 
-    /// The text of the scenario, with all defaults. What the first release wrote lacks the settings that
-    /// came later, and means its own defaults.
-    fn text(&self) -> Cow<'_, str> {
-        let text = &self.head.text;
-        let says = |key: &str| text.lines().any(|line| line.starts_with(key));
-        let mut before = String::new();
-        if !says("linger") {
-            before += "defaults = 1\n";
-        }
-        // Earlier releases had no corrections.
-        if !says("corrections") {
-            before += "corrections = []\n";
-        }
-        if before.is_empty() { text.into() } else { (before + text).into() }
-    }
-
     /// The scenario of the run, with its one point.
     ///
     /// # Errors
     /// When this build does not take its text for a scenario of one point.
     pub fn scenario(&self, path: &Path) -> Result<(Scenario, Point), Error> {
-        one_point(&self.text()).map_err(|reason| Error::foreign(path, &reason))
+        one_point(&stored_text(&self.head.text)).map_err(|reason| Error::foreign(path, &reason))
     }
 
     /// The scenario of the run, with its one point, as far as this build knows its keys; and those that
@@ -283,7 +267,7 @@ impl RunFile {
         if let Ok((scenario, point)) = self.scenario(path) {
             return Ok((scenario, point, Vec::new()));
         }
-        let (text, unknown) = scenario::known(&self.text());
+        let (text, unknown) = scenario::known(&stored_text(&self.head.text));
         let (scenario, point) = one_point(&text).map_err(|reason| Error::foreign(path, &reason))?;
         Ok((scenario, point, unknown))
     }

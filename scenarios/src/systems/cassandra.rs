@@ -30,7 +30,6 @@ pub(super) const SYSTEM: System = System {
     differences: DIFFERENCES,
     checked: "hint_batch retransmit sloppy",
     not_applicable: "claim each_region",
-    old_values: "hint_ttl = \"10800s\"",
     // `commitlog_sync_period`.
     unsynced_millis: Some(10_000.0),
     // A restart reads the commit log only up to its last marker: `DEFAULT_MARKER_INTERVAL_MILLIS`.

@@ -25,7 +25,6 @@ pub(super) const SYSTEM: System = System {
                   start_up peer_timeout dial_timeout",
     not_applicable: OF_RAFT_USERS,
     followers,
-    old_name: Some("cockroach"),
     ..System::PLAIN
 };
 

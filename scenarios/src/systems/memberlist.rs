@@ -20,7 +20,6 @@ pub(super) const SYSTEM: System = System {
     checked: "gossip_fanout in_step seeds targets",
     not_applicable: "synchrony",
     trials: Some(TRIALS),
-    old_values: "local_health = 8",
     ..System::PLAIN
 };
 

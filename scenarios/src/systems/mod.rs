@@ -116,11 +116,6 @@ pub(crate) struct System {
     pub(crate) volatile_millis: Option<f64>,
     /// Whether its unsynced writes are still in its own buffers, and not in the page cache.
     pub(crate) has_own_buffers: bool,
-
-    /// The name that its preset had before.
-    pub(crate) old_name: Option<&'static str>,
-    /// The values of its preset up to the third edition, as TOML, where they are others today.
-    pub(crate) old_values: &'static str,
 }
 
 impl System {
@@ -147,8 +142,6 @@ impl System {
         unsynced_millis: None,
         volatile_millis: None,
         has_own_buffers: false,
-        old_name: None,
-        old_values: "",
     };
 
     /// The flag with this name, in any letter case.

@@ -8,7 +8,6 @@ pub(super) const SYSTEM: System = System {
     title: "Serf",
     versions: "hashicorp/serf 0.10, a library without clients",
     differences: DIFFERENCES,
-    old_values: "local_health = 8\nincarnation = \"persisted\"",
     ..super::memberlist::SYSTEM
 };
 

@@ -14,10 +14,10 @@ use crate::base::numbers::{spoken, times};
 use crate::base::values::{plain, settings_at};
 
 /// The step that is a single request.
-const REQUEST: &str = "request";
+pub(crate) const REQUEST: &str = "request";
 
 /// The problems whose agents can read before they write.
-const WITH_STEPS: [&str; 3] = ["kv", "register", "replicated_data"];
+pub(crate) const WITH_STEPS: [&str; 3] = ["kv", "register", "replicated_data"];
 
 /// The keys of a workload that describe single requests, and so exclude a step.
 const OF_REQUESTS: [&str; 7] =
@@ -195,9 +195,7 @@ pub(super) fn choose_step(case: &mut Case<'_>) {
     let described = paths.find(|path| case.has(path));
     let thinks = !slowest_call(case.root).is_zero();
 
-    // Under earlier defaults, agents ask at a rate.
-    let is_loop = case.derives;
-    if thinks && described.is_none() && is_loop {
+    if thinks && described.is_none() && !case.is_stored {
         if case.is_example {
             case.set_default(key::STEP.path, &json!(REQUEST));
         } else if keeps_siblings(case.root, entry) {
@@ -224,10 +222,6 @@ pub(super) fn choose_step(case: &mut Case<'_>) {
             "a step needs a model call",
             "add a time such as thinking=10s",
         );
-    }
-    if !is_loop {
-        // Each request of a step needs the answer to the one before.
-        case.set_default("workload.think", &json!("1ms"));
     }
     if entry.problem != "replicated_data" {
         case.assume("workload.keys", &json!(1), "one shared value");

@@ -20,8 +20,8 @@ pub(crate) struct Case<'a> {
     /// Whether it is the mechanism of a use case, or its built-in example.
     pub(crate) is_use_case: bool,
     pub(crate) is_example: bool,
-    /// Whether open settings follow from the others. Saved cases and earlier files have fixed defaults.
-    pub(crate) derives: bool,
+    /// Whether it is a stored run, whose open settings do not follow from the others.
+    pub(crate) is_stored: bool,
 
     // What the loader keeps of it.
     pub(crate) errors: &'a mut Vec<Diagnostic>,

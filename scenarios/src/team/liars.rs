@@ -94,13 +94,19 @@ fn honest(root: &Settings) -> Option<Vec<NodeId>> {
     Some((0..nodes).map(NodeId).filter(|node| !liars.contains(*node)).collect())
 }
 
-fn asks_for_half(case: &Case<'_>) -> bool {
-    case.derives && case.text(AGAINST) == Some(HALF)
+/// The paths that name the victims of the liars which treat them differently from the other nodes.
+pub(crate) fn paths_of_victims(root: &Settings) -> Vec<String> {
+    let dividing = Lie::all(root).into_iter().filter(Lie::divides);
+    dividing.map(|lie| format!("{}.against", lie.attack)).collect()
 }
 
-/// Saved cases and earlier files have no team in this sense: their liars are drawn, and deceive the odd nodes.
+fn asks_for_half(case: &Case<'_>) -> bool {
+    !case.is_stored && case.text(AGAINST) == Some(HALF)
+}
+
+/// Saved cases have no team in this sense: their liars are drawn, and deceive the odd nodes.
 fn is_of_team(case: &Case<'_>) -> bool {
-    case.derives && (case.is_use_case || case.root.get(TEAM).is_some())
+    !case.is_stored && (case.is_use_case || case.root.get(TEAM).is_some())
 }
 
 /// Chooses the liars of a team that decides, where they would otherwise be drawn.
@@ -145,7 +151,7 @@ fn choose(lies: Vec<Lie>, team: &Team, case: &mut Case<'_>) {
 
 /// Chooses open victims, once the number of nodes and the collector are known. The kernel's default is the odd nodes.
 pub(crate) fn assume_victims(case: &mut Case<'_>) {
-    if !case.derives || Lie::all(case.root).is_empty() {
+    if Lie::all(case.root).is_empty() {
         return;
     }
 

@@ -211,8 +211,8 @@ fn refuse_other_loads(providers: &Providers, case: &mut Case<'_>) {
     if let Some(path) = timed_load(case).or(case.seats.is_cascade.then_some(super::panel::PANEL)) {
         let title = "a provider cannot delay calls whose times this setting fixes";
         case.refuse(path, title, "remove this, or the rate limit, the outage and the backoff");
-    } else if !case.derives && workload(case).is_some_and(|it| it.rate.is_some()) {
-        let title = "a provider cannot delay calls at the fixed rate of these defaults";
+    } else if workload(case).is_some_and(|it| it.rate.is_some()) && case.is_stored {
+        let title = "a provider cannot delay calls at a fixed rate";
         case.refuse(
             "workload",
             title,

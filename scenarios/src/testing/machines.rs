@@ -26,7 +26,6 @@ use crate::debug::policy::Policy;
 use crate::debug::search::{Budget, Display, Finding, Watch};
 use crate::findings::evaluate::Answer;
 use crate::load::case::{self, KEPT};
-use crate::load::draft::provenance::Provenance;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::output::screen::typed;
@@ -102,8 +101,7 @@ fn write_evidence(point: &Point, seed: u64, dir: &Path) -> Result<(), Error> {
 /// Whether `test` searches this scenario. A case that a search or a sweep has saved is only run.
 pub(crate) fn is_searched(plan: &Plan) -> bool {
     let point = &plan.points[0];
-    let is_fresh =
-        point.derived.provenance == Provenance::Fresh && point.document().get("found").is_none();
+    let is_fresh = !point.derived.is_stored && point.document().get("found").is_none();
     point.simulation.programs().is_some() && is_fresh
 }
 

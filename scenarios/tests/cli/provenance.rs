@@ -6,8 +6,6 @@ use sampling::{sample, size};
 use scenarios::point::Point;
 use scenarios::scenario::{of_text, written};
 use serde_json::{Value as Json, json};
-use sim_core::corrections::Correction;
-use sim_core::edition::Edition;
 
 use crate::driver::{Desk, input};
 use crate::trials::{number, rows, spread};
@@ -25,14 +23,13 @@ fn point(text: &str) -> Point {
 }
 
 /// The documented defaults of the keys that every stored run has at its top.
-fn default_rules() -> String {
-    format!(
-        "edition = {}\ncorrections = {}\nallow_unsafe = false\ngst = 'auto'\nlinger = '1s'\nrecovery = 'all'\n\
-         adversary.rushing = false\nclock.drift_ppm = 0\nlimits.strikes = 10000\n",
-        Edition::LATEST,
-        json!(Correction::ALL)
-    )
-}
+const DEFAULTS: &str = "allow_unsafe = false\ngst = 'auto'\nlinger = '1s'\nrecovery = 'all'\n\
+                        adversary.rushing = false\nclock.drift_ppm = 0\nlimits.strikes = 10000\n";
+
+/// What the manual of 0.1.9 gave as the defaults of two keys that no longer exist.
+const RULES: &str = "edition = 4\ncorrections = ['named-targets', 'even-clients', 'measured-span', 'own-values', \
+                     'lasting-records', 'elected-leaders', 'costs-once', 'measured-repeats', 'counted-lives', \
+                     'as-published', 'whole-files']\n";
 
 /// The flags of a system with the defaults that `synod list keys` states for them.
 fn default_flags(keys: &Json, system: &str) -> String {
@@ -64,7 +61,7 @@ fn the_defaults_of_each_preset_can_be_written_out() {
             for case in sample(1, CASES) {
                 let top = format!("nodes = 6\nduration = '60s'\n{case}\n");
                 let plain = point(&format!("{top}{protocol}"));
-                let explicit = point(&format!("{top}{}{own}{protocol}", default_rules()));
+                let explicit = point(&format!("{top}{DEFAULTS}{own}{protocol}"));
 
                 // A resolved scenario leaves out some keys that have their default, so only a run can tell.
                 let (one, other) = (plain.resolved(), explicit.resolved());
@@ -81,8 +78,6 @@ fn the_defaults_of_each_preset_can_be_written_out() {
 
 #[test]
 fn the_default_rules_can_be_written_out_in_either_form() {
-    let rules =
-        format!("edition = {}\ncorrections = {}\n", Edition::LATEST, json!(Correction::ALL));
     for protocol in ["kind = 'quorum-store'\ncopies = 3", "kind = 'primary-backup'\nacks = 1"] {
         for (top, nodes) in [("nodes = 6", ""), ("horizon = '60s'", "nodes = 6")] {
             for case in CASES {
@@ -91,7 +86,7 @@ fn the_default_rules_can_be_written_out_in_either_form() {
                 let text =
                     if case.contains("regions") { text } else { text.replace("round_trip", "#") };
                 assert_eq!(
-                    point(&(rules.clone() + &text)).resolved(),
+                    point(&format!("{RULES}{text}")).resolved(),
                     point(&text).resolved(),
                     "{text}"
                 );
@@ -101,10 +96,29 @@ fn the_default_rules_can_be_written_out_in_either_form() {
 }
 
 #[test]
+fn both_forms_have_the_same_defaults() {
+    let short = point("protocol = 'raft'\nnodes = 5\nduration = '5s'");
+    let long = point("horizon = '5s'\nprotocol = { kind = 'raft', nodes = 5 }");
+    assert_eq!(long.resolved(), short.resolved());
+}
+
+#[test]
+fn the_earlier_defaults_are_written_out() {
+    let old = point("defaults = 7\nhorizon = '5s'\nprotocol = { kind = 'raft', nodes = 5 }");
+    let explicit = point(
+        "protocol = 'raft'\nnodes = 5\nduration = '5s'\nlatency = '1ms'\nsync = '0s'\nmessage_cost = '0s'\n\
+         batch = 1\nfirst_leader = 'elected'\nnetwork.fifo = false",
+    );
+    assert_eq!(old.resolved(), explicit.resolved());
+    assert_eq!(old.resolved()["protocol"]["first_leader"], json!("elected"));
+}
+
+#[test]
 fn a_written_default_keeps_the_outage() {
     let text = "protocol = 'cassandra'\nnodes = 6\nrate = '20/s'\n\
                 fault = [{ kind = 'crash', target = ['n0', 'n1'], at = '5s', for = '30s' }]";
-    let [plain, explicit] = [text, &(default_rules() + text)].map(|it| point(it).simulation.run(0));
+    let [plain, explicit] =
+        [text, &format!("{RULES}{DEFAULTS}{text}")].map(|it| point(it).simulation.run(0));
     assert_eq!(explicit.fingerprint, plain.fingerprint);
 }
 
@@ -121,11 +135,7 @@ fn a_stored_run_gets_no_assumption() {
         let mut stored = point(&format!("protocol = '{protocol}'\nnodes = 6\n{case}")).resolved();
         let assumed = stored[section].as_object_mut().unwrap().remove(key).expect(key);
 
-        // A file that extends a stored one may switch derived settings on.
-        for top in ["", "defaults = 8\n"] {
-            let again = point(&format!("{top}{}", written(&stored))).resolved();
-            assert_ne!(again[section][key], assumed, "{top}{protocol}: {key}");
-        }
+        assert_ne!(point(&written(&stored)).resolved()[section][key], assumed, "{protocol}: {key}");
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use sampling::{is_whole_range, sample};
+use sampling::sample;
 use scenarios::results::ENGINE;
 use scenarios::scenario::of_text;
 use serde_json::Value as Json;
@@ -13,7 +13,7 @@ use sim_core::protocol_event::ProtocolEvent;
 
 use crate::driver::{Desk, input};
 
-const OLD_RULES: &str = "The rules of an earlier release apply";
+const OLD_RULES: &str = "written for the rules of an earlier release";
 
 /// The words and the folder of the sweep in [`stored`].
 const SWEEP: &str = "hotstuff nodes=4 rate=20/s --seeds 0..4 --no-figures";
@@ -68,7 +68,7 @@ fn kept_test_of_a_fixed_bug_passes() {
     ] {
         desk.put("kept.toml", format!("{text}\n"));
         let said = desk.says("test kept.toml", 0, "");
-        assert_eq!(said.out.contains(OLD_RULES), is_old, "{}", said.out);
+        assert_eq!(said.err.contains(OLD_RULES), is_old, "{said:?}");
         desk.says("test kept.toml bug=R25", 10, "FAIL: safety violated");
     }
 }
@@ -96,41 +96,18 @@ fn comment_does_not_change_a_run() {
 }
 
 #[test]
-fn every_command_names_old_rules() {
+fn the_keys_of_old_rules_change_no_run_and_get_a_note() {
     let desk = Desk::new("old-rules");
-    desk.put("s.toml", "protocol = 'raft'\nnodes = 3\nrate = '5/s'\nseeds = '0..2'\n");
-    for line in sample(
-        2,
-        [
-            "sweep s.toml --no-figures",
-            "run s.toml",
-            "test s.toml",
-            "trace s.toml",
-            "compare s.toml s.toml",
-            "fuzz s.toml --events 2000",
-            "explore voting nodes=2 --states 10",
-            "frontier s.toml --over liars=0..1:1 --over workload.rate=5/s --seeds 0..1",
-        ],
-    ) {
-        for (rules, is_old) in [("", false), (" edition=3", true), (" --set corrections=[]", true)]
-        {
-            let said = desk.synod(&Vec::from_iter(format!("{line}{rules}").split(' ')));
-            assert_eq!(
-                format!("{}{}", said.err, said.out).contains(OLD_RULES),
-                is_old,
-                "{line}{rules}: {said:?}"
-            );
-        }
+    desk.put("s.toml", "protocol = 'raft'\nnodes = 3\nrate = '5/s'\n");
+    let plain = json(&desk, "run s.toml");
+    for rules in ["edition=3", "corrections=[]"] {
+        desk.says(&format!("run s.toml --set {rules}"), 0, OLD_RULES);
+        assert_eq!(
+            json(&desk, &format!("run s.toml --set {rules}"))["trace_hash"],
+            plain["trace_hash"]
+        );
     }
-}
-
-#[test]
-fn shrunk_case_drops_old_rules_that_it_does_not_need() {
-    let desk = Desk::new("shrunk-old-rules");
-    desk.says("shrink voting/two-liars-split edition=3 --tries 5 -o small.toml", 0, OLD_RULES);
-    let kept = desk.text("small.toml");
-    assert!(!kept.contains("edition") && !kept.contains("corrections"), "{kept}");
-    assert!(!desk.says("test small.toml", 10, "FAIL: safety violated").out.contains(OLD_RULES));
+    assert!(plain["trace_hash"].is_string(), "{plain}");
 }
 
 #[test]
@@ -266,29 +243,8 @@ fn replay_and_trace_show_both_runs() {
 }
 
 #[test]
-fn sizes_of_the_third_release_load() {
-    for entry in protocols::REGISTRY {
-        let load = |top: &str, nodes: u32| {
-            of_text("sizes", &format!("{top}protocol = '{}'\nnodes = {nodes}\n", entry.name))
-        };
-        let usual = of_text("sizes", &format!("protocol = '{}'\n", entry.name));
-        let most =
-            usual.unwrap_or_else(|_| panic!("{}", entry.name)).points[0].simulation.most_nodes();
-        for nodes in [most.saturating_add(1), most.saturating_add(most / 4)] {
-            if nodes <= 5_000 {
-                assert_eq!(
-                    load("", nodes).is_ok(),
-                    load("edition = 3\n", nodes).is_ok(),
-                    "{} {nodes}",
-                    entry.name
-                );
-            }
-        }
-    }
-
-    if !is_whole_range() {
-        return;
-    }
+#[ignore = "long: runs 2,500 nodes"]
+fn a_cheap_cluster_may_be_larger_than_usual() {
     let said =
         Desk::new("cheap-cluster").says("quorum-store nodes=2500 clients=5 --seed 1", 0, "PASS");
     assert!(!cfg!(target_os = "linux") || !said.err.contains("may need"), "{}", said.err);

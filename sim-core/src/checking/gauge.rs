@@ -107,7 +107,7 @@ pub trait Gauge<Q, I>: Send {
     /// Receives the network traffic of the run, before `conclude`.
     fn record_traffic(&mut self, _traffic: Traffic) {}
 
-    /// Receives what the kernel counted, before `conclude`. Runs of the third edition and earlier omit this call.
+    /// Receives what the kernel counted, before `conclude`.
     fn record_totals(&mut self, _totals: &Totals) {}
 
     /// Hears that a node's agent thinks about a round, under a protocol that

@@ -100,7 +100,7 @@ impl<'a> Obligations<'a> {
         all
     }
 
-    /// Whether nodes that are down still have all that they made durable. Up to the third edition it is not known.
+    /// Whether nodes that are down still have all that they made durable.
     pub const fn are_disks_intact(&self) -> bool {
         self.are_disks_intact
     }

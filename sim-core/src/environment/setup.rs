@@ -14,7 +14,6 @@ use serde::{Deserialize, Serialize};
 use crate::environment::adversary::{AdversarySpec, AttackSpec};
 use crate::environment::fault::{CrashKeeps, Fault, FaultSpec};
 use crate::values::bytes;
-use crate::values::corrections::Correction;
 use crate::values::id::{Cluster, NodeId};
 use crate::values::latency::Latency;
 use crate::values::order::Order as _;
@@ -69,8 +68,6 @@ pub struct Setup {
     pub judges: Checkers,
     /// Properties that are checked although the protocol does not promise them.
     pub check: Vec<String>,
-    /// The corrections that hold; runs of earlier releases had fewer.
-    pub corrections: Vec<Correction>,
 }
 
 /// Which checkers run.
@@ -109,13 +106,7 @@ impl Setup {
             mutant: None,
             judges: Checkers::All,
             check: Vec::new(),
-            corrections: Correction::ALL.into(),
         }
-    }
-
-    /// Whether this correction holds.
-    pub fn has(&self, correction: Correction) -> bool {
-        self.corrections.contains(&correction)
     }
 
     /// The regions in the order in which clients go to them in turn: that of their first nodes, so that no
@@ -123,9 +114,7 @@ impl Setup {
     pub(crate) fn regions_in_turn(&self) -> Vec<(&str, &Vec<NodeId>)> {
         let regions = self.network.regions.iter();
         let mut all: Vec<_> = regions.map(|(name, nodes)| (name.as_str(), nodes)).collect();
-        if self.has(Correction::EvenClients) {
-            all.order_by_key(|(_, nodes)| nodes.iter().min().map_or(u32::MAX, |node| node.0));
-        }
+        all.order_by_key(|(_, nodes)| nodes.iter().min().map_or(u32::MAX, |node| node.0));
         all
     }
 

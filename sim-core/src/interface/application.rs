@@ -21,7 +21,6 @@ use crate::interface::problem::{
 use crate::interface::stores::Store;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
-use crate::values::edition::Edition;
 use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::packed::PackedVec;
@@ -224,7 +223,6 @@ impl<Pr: Problem> ProblemApplication<Pr> {
             None => Self::of_checkers(Vec::new()),
         };
         application.clients = Clients(clients.collect());
-        application.are_disks_intact = extras.edition() >= Edition::V4;
         application.gauge = Pr::gauge_with(load, cluster, extras);
         application.thinking = Pr::thinking_with(load, cluster, extras);
         application.history = keeps_history.then(Vec::new);

@@ -22,7 +22,6 @@ use crate::interface::quorum_group::QuorumGroup;
 use crate::interface::unsent::Unsent;
 use crate::interface::voters::{VoterChange, Voters};
 use crate::values::clock::{Clock, Sway};
-use crate::values::corrections::Corrections;
 use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
@@ -142,8 +141,6 @@ pub(crate) struct Common<'a> {
     pub(crate) mutant: Option<&'a str>,
     /// The nodes of each region.
     pub(crate) regions: &'a BTreeMap<String, Vec<NodeId>>,
-    /// What this run has repaired.
-    pub(crate) corrections: Corrections,
     pub(crate) extras: &'a Extras,
     /// Whether the node that is booting was on a machine that failed.
     pub(crate) has_lost_power: bool,

@@ -167,12 +167,6 @@ pub(crate) struct Clients {
     made: u32,
     waiting: u32,
     until: Time,
-    /// Whether clients that do not retry follow redirects.
-    never_follow: bool,
-    /// Whether requests of clients that left can count as unanswered.
-    counts_left: bool,
-    /// Whether late answers to the last requests end an outage, as they do from the fourth edition on.
-    pub(crate) late_ends_outage: bool,
     /// Whether each client is the agent at its node, and crashes with it.
     pub(crate) are_agents: bool,
     /// Whether all got one question at the start, and think before they answer it.
@@ -262,9 +256,6 @@ impl Clients {
             first_fault: Time::ZERO,
             made: 0,
             waiting: 0,
-            never_follow: false,
-            counts_left: false,
-            late_ends_outage: false,
             are_agents: false,
             have_one_question: false,
             thinking: Vec::new(),
@@ -525,12 +516,6 @@ impl Clients {
         self.operation(op).node
     }
 
-    /// Counts the requests of clients that left as unanswered if these had waited for long, as runs of
-    /// earlier releases do not.
-    pub(crate) const fn count_left(&mut self) {
-        self.counts_left = true;
-    }
-
     /// How long a client waits for an answer before it is disappointed, whether it retries or not.
     pub(crate) const fn patience(&self) -> Duration {
         self.workload.timeout
@@ -597,16 +582,10 @@ impl Clients {
     /// Whether a client that is pointed elsewhere goes there.
     pub(crate) fn wanders(&self) -> bool {
         let follows = match self.workload.retry {
-            Retry::Next => true,
-            Retry::Never => self.never_follow,
+            Retry::Next | Retry::Never => true,
             Retry::Same => false,
         };
         follows && !self.on_network
-    }
-
-    /// Clients that do not retry follow redirects, as they do not in runs of earlier releases.
-    pub(crate) const fn follow_redirects(&mut self) {
-        self.never_follow = true;
     }
 
     /// All requests with what became of them, or only those that can still be owed.

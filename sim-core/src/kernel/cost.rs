@@ -7,7 +7,6 @@ use crate::interface::benchmark::Benchmark;
 use crate::interface::erased::{ErasedMessages, Input, MessageId};
 use crate::kernel::usage::Resource;
 use crate::kernel::verified::VerifiedRequests;
-use crate::values::corrections::Correction;
 use crate::values::id::NodeId;
 use crate::values::time::{Duration, Time};
 
@@ -23,8 +22,6 @@ pub(crate) struct Cost {
     pub(crate) verifiers: u64,
     pub(crate) sign: Duration,
     bytes_per_second: Option<u64>,
-    /// Whether nothing is paid for twice: a node knows what it says to itself, and what it verified.
-    is_once: bool,
     send: Duration,
     kilobyte: Duration,
     /// In a benchmark, a client has as many processors as its load needs, and answers cost their node like any
@@ -53,7 +50,6 @@ impl Cost {
             verifiers: benchmark.cores.map_or(0, |cores| cores.saturating_sub(1).into()),
             sign: spec.sign,
             bytes_per_second: spec.bytes_per_second,
-            is_once: setup.has(Correction::CostsOnce),
         })
     }
 
@@ -66,7 +62,8 @@ impl Cost {
         verified: &mut VerifiedRequests,
     ) -> Duration {
         match input {
-            Input::Message(from, _) if self.is_once && from == node => Duration::ZERO,
+            // A node knows what it says to itself.
+            Input::Message(from, _) if from == node => Duration::ZERO,
             Input::Message(_, message) => {
                 let verifies = !self.verify.is_zero() && self.verifiers == 0;
                 let signatures =
@@ -102,11 +99,8 @@ impl Cost {
         messages: &dyn ErasedMessages,
         verified: &mut VerifiedRequests,
     ) -> u64 {
-        let mut known = 0;
-        if self.is_once {
-            known = messages.verified_before(message);
-            messages.signed_requests(message, &mut |op| known += u32::from(!verified.insert(op)));
-        }
+        let mut known = messages.verified_before(message);
+        messages.signed_requests(message, &mut |op| known += u32::from(!verified.insert(op)));
         messages.signatures(message).saturating_sub(known).into()
     }
 

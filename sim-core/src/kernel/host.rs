@@ -522,7 +522,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
     }
 
     fn timer_purpose(&self, instance: InstanceId, timer: TimerId) -> Option<String> {
-        let purpose = P::describe(&self.config, &Extras::LATEST).timer_purpose?;
+        let purpose = P::describe(&self.config, &Extras::NONE).timer_purpose?;
         purpose(self.state(instance)?, self.stores.timers.name(timer))
     }
 

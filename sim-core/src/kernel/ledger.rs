@@ -17,7 +17,6 @@ use crate::interface::protocol_event::ProtocolEvent;
 use crate::kernel::clients::Measured;
 use crate::results::outcome::{Bucket, Measure, Metrics};
 use crate::results::progress::Backlog;
-use crate::values::corrections::Correction;
 use crate::values::id::{ClientId, NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
 
@@ -93,7 +92,6 @@ pub(crate) struct Ledger {
 
 impl Ledger {
     pub(crate) fn new(setup: &Setup, marks: &'static [CoverageMark]) -> Self {
-        let elects = setup.has(Correction::ElectedLeaders);
         let mut operations = Operations::default();
         if !setup.network.loss.is_never() {
             operations.end_calm();
@@ -102,7 +100,7 @@ impl Ledger {
             counts: Counts::default(),
             repeats: Repeats::default(),
             operations,
-            leadership: Leadership::new(elects),
+            leadership: Leadership::default(),
             agreement: Agreement::new(setup.cluster()),
             timeline: Timeline::new(setup.horizon),
             decided: NodeSet::EMPTY,

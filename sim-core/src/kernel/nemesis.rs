@@ -331,11 +331,6 @@ impl<'a> Nemesis<'a> {
         self.open -= 1;
     }
 
-    /// Whether no strike is to come and none will end by itself.
-    pub(crate) fn is_over(&self) -> bool {
-        self.open == 0 && self.entries.iter().all(|entry| !entry.alive)
-    }
-
     /// The same, but for strikes to come that would change nothing as things stand: a heal where nothing
     /// is cut, say. `is_idle` says so of a fault.
     pub(crate) fn is_over_but_for(&self, is_idle: impl Fn(&Fault) -> bool) -> bool {

@@ -33,9 +33,7 @@ use crate::results::milestone::Milestones;
 use crate::results::outcome::Outcome;
 use crate::results::trace::{NodeState, StepSink, Struck, Trace};
 use crate::values::bounds;
-use crate::values::corrections::Correction;
 use crate::values::digest::Digest;
-use crate::values::edition::Edition;
 use crate::values::extras::{ExtraKeys, Extras};
 use crate::values::id::{NodeId, NodeSet};
 use crate::values::schema::{JsonSchema as _, Schema, SchemaGenerator};
@@ -191,14 +189,6 @@ pub trait Simulation: Send + Sync {
 
     /// Returns the set-up: network, faults, disks, clocks and limits.
     fn setup(&self) -> &Setup;
-    /// Returns under which release's rules its runs are made.
-    fn edition(&self) -> Edition {
-        Extras::of(&self.setup().corrections).edition()
-    }
-
-    /// Makes its runs under the rules of this release. Only what [`Entry::build`] returns can do so; for anything
-    /// else the edition follows from [`Setup::corrections`].
-    fn set_edition(&mut self, _edition: Edition) {}
 
     /// Returns the columns that the problem declares.
     fn columns(&self) -> &'static [Column] {
@@ -324,7 +314,7 @@ impl Entry {
     }
 }
 
-/// An experiment that was built from settings: with its edition and its additional keys.
+/// An experiment that was built from settings: with its additional keys.
 struct Configured<P: Protocol> {
     experiment: Experiment<P>,
     extras: Extras,
@@ -351,7 +341,7 @@ impl<P: Protocol> Experiment<P> {
     }
 
     fn extras(&self) -> Extras {
-        Extras::of(&self.setup.corrections)
+        Extras::NONE
     }
 
     // Crates that name a built-in protocol then share one copy.
@@ -379,9 +369,7 @@ impl<P: Protocol> Experiment<P> {
         own.extend(extras.get::<Process>().and_then(Process::error));
         let protocol = [own, bounds::violated(config)];
         let mut errors = config_errors(setup, workload, protocol, wrong_load, &known);
-        if extras.edition() >= Edition::V4 {
-            errors.extend(setup.overlapping_groups());
-        }
+        errors.extend(setup.overlapping_groups());
         for (place, spec) in setup.faults.iter().enumerate() {
             if spec.fault.exit() == Exit::Reset && !P::TRAITS.is_machine {
                 errors.push(ConfigError {
@@ -517,10 +505,6 @@ macro_rules! simulate {
                 .then(|| NodeId(self.experiment().setup.nodes.saturating_sub(1)))
         }
 
-        fn edition(&self) -> Edition {
-            self.extras().edition()
-        }
-
         fn columns(&self) -> &'static [Column] {
             match P::Problem::columns(&self.experiment().load, &self.extras()) {
                 [rest @ .., last] if P::TRAITS.rotates_leader && last.metric == "failover_ms" => {
@@ -580,10 +564,6 @@ impl<P: Protocol> Simulation for Configured<P> {
 
     fn load(&self) -> &dyn erased_serde::Serialize {
         self.load.as_ref().map_or(&self.experiment.load, |all| all)
-    }
-
-    fn set_edition(&mut self, edition: Edition) {
-        self.extras.set_edition(edition);
     }
 }
 
@@ -645,7 +625,6 @@ fn check_operations<Pr: Problem>(
             _ if operation.level.is_some() && !Pr::HAS_LEVELS => {
                 Some(format!("requests of {} have no consistency level", Pr::NAME))
             }
-            _ if !setup.has(Correction::WholeFiles) && Pr::given(operation).is_ok() => None,
             Ok(None) if operation.key.is_some() || operation.value.is_some() => {
                 Some("the client draws this request, so it takes no key and no value".to_owned())
             }
@@ -731,7 +710,7 @@ fn build<P: Protocol>(
 ) -> Result<Box<dyn Simulation>, SettingsError> {
     let without_controller = P::TRAITS.has_controller.then(|| Box::new(setup.clone()));
     setup.nodes = setup.nodes.saturating_add(P::TRAITS.has_controller.into());
-    let mut extras = Extras::of(&setup.corrections);
+    let mut extras = Extras::NONE;
     let suggest = |error, keys| ExtraKeys::suggest(Some(keys), error);
     let in_protocol = |error| protocol_keys::<P>().fold(error, suggest).under("protocol");
     let (mut protocol, mut more_config) = (protocol.clone(), Map::new());
@@ -792,10 +771,7 @@ fn read_workload(
 ) -> Result<(), SettingsError> {
     let (pace, load) = settings.split(Pace::KEYS);
     let pace = Pace::read(&pace).map_err(|error| error.under("workload"))?;
-    let regions = match setup.has(Correction::EvenClients) {
-        true => setup.regions_in_turn().len() as u32,
-        false => 1,
-    };
+    let regions = setup.regions_in_turn().len() as u32;
     *workload = pace.of_scenario(workload.clone(), on_network, regions);
     read_load(&load).map_err(|mut error| {
         if let SettingsErrorKind::UnknownKey { expected, .. } = &mut error.fault {

@@ -22,7 +22,6 @@ use crate::interface::protocol::{
 };
 use crate::kernel::host::ProtocolHost;
 use crate::values::clock::Clock;
-use crate::values::corrections::{Correction, Corrections};
 use crate::values::extras::Extras;
 use crate::values::id::{Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::{Draw, Stream, Streams};
@@ -119,7 +118,6 @@ impl<P: Protocol> TestCluster<P> {
                 cluster,
                 mutant,
                 regions: &NO_REGIONS,
-                corrections: Corrections::of(&Correction::ALL),
                 extras: &LATEST,
                 has_lost_power: false,
                 voters: [0; 2],
@@ -480,4 +478,4 @@ impl<P: Protocol> TestCluster<P> {
 }
 
 /// A test runs under the latest rules.
-static LATEST: Extras = Extras::LATEST;
+static LATEST: Extras = Extras::NONE;

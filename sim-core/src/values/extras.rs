@@ -11,16 +11,13 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
 
-use super::corrections::Correction;
-use super::edition::Edition;
 use super::settings::{Settings, SettingsError, SettingsErrorKind};
 
 type Typed = Arc<dyn Any + Send + Sync>;
 
-/// The edition of a run and its additional settings.
+/// The seed of a run and its additional settings.
 #[derive(Clone, Debug)]
 pub struct Extras {
-    edition: Edition,
     seed: u64,
     settings: Vec<Typed>,
 }
@@ -30,20 +27,7 @@ impl std::panic::RefUnwindSafe for Extras {}
 
 impl Extras {
     /// Those of a new run without additional settings.
-    pub(crate) const LATEST: Self =
-        Self { edition: Edition::LATEST, seed: 0, settings: Vec::new() };
-
-    /// Those of an experiment that a program builds: the latest edition, unless it lacks a correction.
-    pub(crate) fn of(corrections: &[Correction]) -> Self {
-        let has_all = Correction::ALL.iter().all(|it| corrections.contains(it));
-        Self { edition: if has_all { Edition::LATEST } else { Edition::V3 }, ..Self::LATEST }
-    }
-
-    /// Returns under which release's rules the run is made.
-    #[inline]
-    pub const fn edition(&self) -> Edition {
-        self.edition
-    }
+    pub(crate) const NONE: Self = Self { seed: 0, settings: Vec::new() };
 
     /// The same for the run with this seed.
     pub(crate) fn for_seed(&self, seed: u64) -> Self {
@@ -54,10 +38,6 @@ impl Extras {
     /// handlers of a seeded run, so that they can select a recorded case. Elsewhere it is 0.
     pub const fn seed(&self) -> u64 {
         self.seed
-    }
-
-    pub(crate) const fn set_edition(&mut self, edition: Edition) {
-        self.edition = edition;
     }
 
     /// Returns the additional settings of type `T`; their defaults if the experiment was built without them.

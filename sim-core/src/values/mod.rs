@@ -12,8 +12,6 @@ pub mod rng;
 pub mod latency;
 pub(crate) mod clock;
 pub mod signature;
-pub mod corrections;
-pub mod edition;
 pub mod extras;
 pub mod map;
 pub mod packed;

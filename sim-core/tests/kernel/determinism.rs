@@ -2,7 +2,6 @@
 
 use crate::setting::{crash, isolate, ms, node, says, stormy};
 use crate::toy::{Echo, toy};
-use sim_core::corrections::Correction;
 use sim_core::experiment::Experiment;
 use sim_core::fault::{FaultSpec, When};
 use sim_core::latency::Latency;
@@ -28,17 +27,10 @@ fn the_same_seed_gives_the_same_run() {
 
 #[test]
 fn the_fingerprint_of_the_toy_is_golden() {
-    let prints = |corrections: &[Correction]| {
-        let mut stormy = stormy();
-        stormy.setup.corrections = corrections.to_vec();
-        let prints = (0..3).map(|seed| format!("{:016x}", stormy.run(seed).fingerprint));
-        prints.collect::<Vec<_>>().join(" ")
-    };
-    // A run of an earlier release is repeated as it was.
-    expect_test::expect!["5cff3dfe090258f2 673652a5e9545393 abda5d64a6b0a899"]
-        .assert_eq(&prints(&[]));
+    let prints =
+        Vec::from_iter((0..3).map(|seed| format!("{:016x}", stormy().run(seed).fingerprint)));
     expect_test::expect!["8db94a2392aa1855 99576ff7b88510da ad766190b86aebca"]
-        .assert_eq(&prints(&Correction::ALL));
+        .assert_eq(&prints.join(" "));
 }
 
 #[test]

@@ -465,13 +465,13 @@ impl Problem for Decision {
 
     fn gauge(load: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
         let panel = ExtraLoad::default().panel(load, cluster, 0);
-        Some(Box::new(gauge::Worth::of(load, sim_core::edition::Edition::LATEST, panel)))
+        Some(Box::new(gauge::Worth::of(load, panel)))
     }
 
     fn gauge_with(load: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
         let mut panel = extras.settings::<ExtraLoad>().panel(load, cluster, extras.seed());
         panel.calls = calls::Calls::in_run(load, cluster, extras);
-        Some(Box::new(gauge::Worth::of(load, extras.edition(), panel)))
+        Some(Box::new(gauge::Worth::of(load, panel)))
     }
 
     fn report(run: ReportInput<'_, Self>) -> Vec<Section> {

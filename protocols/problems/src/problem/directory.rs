@@ -9,8 +9,6 @@
 
 mod gauge;
 
-use sim_core::edition::Edition;
-use sim_core::extras::Extras;
 use sim_core::gauge::Metric;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::meaning::Meaning;
@@ -195,8 +193,8 @@ impl Problem for Directory {
         super::operation::of_single_writers::<Self>(operations, |_| true, advice)
     }
 
-    fn gauge_with(_: &Load, _: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
-        (extras.edition() >= Edition::V4).then(|| Box::new(gauge::Versions::new()) as _)
+    fn gauge(_: &Load, _: Cluster) -> Option<ProblemGauge<Self>> {
+        Some(Box::new(gauge::Versions::new()))
     }
 
     fn answer(_: &EntryState) -> Answer {

@@ -1,7 +1,6 @@
 //! What the gauges of all problems write alike: metrics, measurements and points of curves.
 
 use sim_core::checker::End;
-use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Measure, Metric};
 use sim_core::history::{Entry, Event};
 use sim_core::id::NodeSet;
@@ -50,18 +49,12 @@ pub(super) const fn point(curve: &Curve, x: f64, y: f64) -> CurvePoint {
 #[derive(Clone, Default)]
 pub(super) struct Crashes {
     down: NodeSet,
-    /// Up to the third edition, all nodes count.
-    is_ignored: bool,
 }
 
 impl Crashes {
-    pub(super) fn new(edition: Edition) -> Self {
-        Self { down: NodeSet::EMPTY, is_ignored: edition < Edition::V4 }
-    }
-
     pub(super) fn observe<Q, I>(&mut self, entry: &Entry<Q, I>) {
         match entry.event {
-            Event::Crashed if !self.is_ignored => _ = self.down.insert(entry.node),
+            Event::Crashed => _ = self.down.insert(entry.node),
             Event::Booted => _ = self.down.remove(entry.node),
             _ => {}
         }

@@ -32,7 +32,6 @@ use serde::{Deserialize, Serialize};
 use sim_core::call_failures::CallFailures;
 use sim_core::checker::Property;
 use sim_core::digest::Digest;
-use sim_core::edition::Edition;
 use sim_core::extras::ExtraKeys;
 use sim_core::extras::Extras;
 use sim_core::gauge::{Curve, Metric};
@@ -467,11 +466,11 @@ impl Problem for ReplicatedData {
     const CURVES: &'static [Curve] = gauge::CURVES;
 
     fn gauge(_: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Replicas::new(cluster, Edition::LATEST)))
+        Some(Box::new(gauge::Replicas::new(cluster)))
     }
 
     fn gauge_with(_: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
-        let mut gauge = gauge::Replicas::new(cluster, extras.edition());
+        let mut gauge = gauge::Replicas::new(cluster);
         gauge.steps = Steps::of(extras).map(|_| Default::default());
         Some(Box::new(gauge))
     }

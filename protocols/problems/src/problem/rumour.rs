@@ -12,9 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::call_failures::CallFailures;
 use sim_core::checker::Property;
-use sim_core::edition::Edition;
 use sim_core::extras::ExtraKeys;
-use sim_core::extras::Extras;
 use sim_core::gauge::{Curve, Metric};
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::{ClientId, Cluster, OpId};
@@ -146,10 +144,6 @@ impl Problem for Rumour {
     const CURVES: &'static [Curve] = gauge::CURVES;
 
     fn gauge(_: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Epidemic::new(cluster, Edition::LATEST)))
-    }
-
-    fn gauge_with(_: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Epidemic::new(cluster, extras.edition())))
+        Some(Box::new(gauge::Epidemic::new(cluster)))
     }
 }

@@ -98,7 +98,6 @@ pub struct Config {
     /// `split-cycle`.
     pub strength: Strength,
     /// How agents fill in ballots of approval and of points.
-    #[schemars(extend("x-drawn-since" = 8, "x-default-8" = "relative"))]
     pub filling: Filling,
     /// Share of all agents that must rank the winner first; whoever abstains does not count.
     pub threshold: Ratio,
@@ -133,7 +132,7 @@ impl Default for Config {
             unranked: Unranked::Last,
             equal: Equal::Split,
             strength: Strength::Margins,
-            filling: Filling::Absolute,
+            filling: Filling::Relative,
             threshold: Ratio::new(2, 3),
             rounds: 3,
             refinement: Refinement::Concede,

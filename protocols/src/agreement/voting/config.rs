@@ -127,7 +127,6 @@ pub struct Config {
     /// `split-cycle`.
     pub strength: Strength,
     /// How agents fill in ballots of approval and of points.
-    #[schemars(extend("x-drawn-since" = 8, "x-default-8" = "relative"))]
     #[schemars(extend("x-needs" = "rule"))]
     pub filling: Filling,
     /// Weights and vetoes of the voters, under a rule.
@@ -202,7 +201,7 @@ impl Default for Config {
             unranked: Unranked::Last,
             equal: Equal::Split,
             strength: Strength::Margins,
-            filling: Filling::Absolute,
+            filling: Filling::Relative,
             voters: election::Electorate::default(),
             confidence: false,
             electorate: Electorate::All,

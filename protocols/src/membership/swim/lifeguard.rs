@@ -5,7 +5,6 @@
 //! probes more slowly and waits longer (section III.A). A suspect has more time as long as few others suspect
 //! it (III.B). That a suspect is told so by the next ping (III.C), SWIM does here anyway.
 
-use sim_core::corrections::Correction;
 use sim_core::id::NodeId;
 use sim_core::map::SortedMap;
 use sim_core::order::Order as _;
@@ -103,7 +102,7 @@ impl Swim {
         let others = self.lifeguard.cases.get(&member).map_or(0, |case| case.by.len().max(1) - 1);
         let (n, needed) = (self.present + 1, self.tuning.confirmations());
         // As memberlist does (suspicion.go): too small a group cannot confirm a suspicion, so none is awaited.
-        let is_alone = n < needed + 2 && ctx.has(Correction::AsPublished);
+        let is_alone = n < needed + 2;
         let patience = ctx.config().patience(n, if is_alone { needed } else { others }, needed);
         let mut passed = Duration::ZERO;
         if ctx.config().suspicion_factor > 1 {

@@ -25,11 +25,10 @@ pub struct Config {
     pub retransmission: Duration,
     /// The most commands that a replica proposes together, at least 1. They share one instance, its
     /// dependencies and its messages.
-    #[schemars(range(min = 1), extend("x-default-8" = 100))]
+    #[schemars(range(min = 1))]
     pub batch: u32,
     /// Time for which a replica collects commands for a batch, if `batch` is more than 1. With `0ms` a batch
     /// takes what came while the replica was busy.
-    #[schemars(extend("x-default-8" = "0ms"))]
     #[schemars(extend("x-needs" = "batch!=1"))]
     pub batch_delay: Duration,
     /// Whether a coordinator asks only the nearest replicas that it needs, by measured round trips, and the others if
@@ -42,8 +41,8 @@ impl Default for Config {
         Self {
             recovery_timeout: Duration::from_millis(200),
             retransmission: Duration::from_millis(50),
-            batch: 1,
-            batch_delay: Duration::from_millis(5),
+            batch: 100,
+            batch_delay: Duration::ZERO,
             thrifty: false,
         }
     }

@@ -9,6 +9,8 @@ use sim_core::time::{Duration, DurationRange};
 
 use crate::support::config_errors::ConfigErrors;
 
+use crate::replication::FirstLeader;
+
 /// Settings of Multi-Paxos.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -27,17 +29,15 @@ pub struct Config {
     /// Number of servers that must accept an entry, at least 1 (Flexible Paxos); default: a majority.
     /// So many that they share a server with these must promise a new leader to follow it.
     pub accept_quorum: Option<u32>,
-    /// Node that stands for election as soon as the cluster starts, such as `0`; by default the one whose timer
-    /// ends first.
-    #[schemars(extend("x-drawn" = false, "x-default-8" = 0))]
-    pub first_leader: Option<u32>,
+    /// Node that stands for election as soon as the cluster starts, such as `0`. With `elected` it is the one whose
+    /// timer ends first.
+    #[schemars(extend("x-drawn" = false))]
+    pub first_leader: FirstLeader,
     /// Maximum number of requests that the leader proposes together, at least 1.
     #[schemars(range(min = 1))]
-    #[schemars(extend("x-drawn-since" = 8, "x-default-8" = 100))]
     pub batch: u32,
     /// Time for which the leader collects requests for a batch. With `0ms` a batch takes what came while the
     /// leader was busy.
-    #[schemars(extend("x-drawn-since" = 8))]
     #[schemars(extend("x-needs" = "batch!=1"))]
     pub batch_delay: Duration,
 }
@@ -48,8 +48,8 @@ impl Default for Config {
             election_timeout: DurationRange::from_millis(150, 300),
             heartbeat: Duration::from_millis(50),
             accept_quorum: None,
-            first_leader: None,
-            batch: 1,
+            first_leader: FirstLeader::Node(0),
+            batch: 100,
             batch_delay: Duration::ZERO,
         }
     }
@@ -72,7 +72,7 @@ impl Config {
             );
             errors.add("heartbeat", reason, true);
         }
-        if let Some(first) = self.first_leader {
+        if let FirstLeader::Node(first) = self.first_leader {
             errors.need_within("first_leader", 0..=cluster.n - 1, first);
         }
         if let Some(quorum) = self.accept_quorum {

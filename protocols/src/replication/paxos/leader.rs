@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use sim_core::corrections::Correction;
 use sim_core::id::{NodeId, NodeSet, OpId};
 use sim_core::map::{SortedMap, SortedSet};
 use sim_core::protocol::DiskMark;
@@ -282,18 +281,15 @@ impl<M: Machine> Paxos<M> {
     /// Shows that the leader is there, and proposes again what seems to be lost.
     pub(super) fn on_heartbeat_timer(&mut self, ctx: &mut Context<'_, M>) {
         let commit = self.commit;
-        let is_measured = ctx.has(Correction::MeasuredRepeats);
         let Role::Leader(leader) = &mut self.role else { return };
         leader.heartbeats += 1;
         let now = leader.heartbeats;
-        let patience = if is_measured { leader.patience } else { 1 };
+        let patience = leader.patience;
         for (slot, open) in leader.open.iter_mut() {
             if now - open.since > patience {
                 open.is_repeated = true;
-                if is_measured {
-                    open.since = now;
-                    leader.patience = (2 * patience).min(LONGEST_WAIT);
-                }
+                open.since = now;
+                leader.patience = (2 * patience).min(LONGEST_WAIT);
                 let entry = Accepted { slot: *slot, ballot: leader.ballot, value: open.value };
                 for server in ctx.cluster().nodes().filter(|node| !open.acceptors.contains(*node)) {
                     if !ctx.is_congested(server, ctx.config().heartbeat) {

@@ -44,7 +44,7 @@ pub struct Config {
     /// checkpoint interval, and usually twice that.
     pub window: u64,
     /// Maximum number of requests that share a sequence number, at least 1.
-    #[schemars(range(min = 1), extend("x-default-8" = 100))]
+    #[schemars(range(min = 1))]
     pub batch: u32,
 }
 
@@ -55,7 +55,7 @@ impl Default for Config {
             view_change_timeout: Duration::from_millis(300),
             checkpoint_interval: 64,
             window: 128,
-            batch: 1,
+            batch: 100,
         }
     }
 }

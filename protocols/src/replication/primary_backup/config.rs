@@ -84,7 +84,7 @@ pub struct Config {
     #[schemars(extend("x-above-zero" = "100ms", "x-paced" = true))]
     pub retransmit: Duration,
     /// Number of the node that is the first primary.
-    #[schemars(extend("x-drawn" = false, "x-default-8" = 0))]
+    #[schemars(extend("x-drawn" = false))]
     pub first_leader: u32,
     /// Who carries out a failover. Default: the controller.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -14,6 +14,8 @@ use super::reconfiguration::{ChangesAt, MemberChanges};
 use crate::replication::machine::Kind;
 use crate::support::config_errors::ConfigErrors;
 
+use crate::replication::FirstLeader;
+
 /// Settings of Raft.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -49,17 +51,15 @@ pub struct Config {
     /// Maximum number of entries in one append, at least 1.
     #[schemars(range(min = 1))]
     pub max_entries_per_append: u32,
-    /// Node that stands for election as soon as the cluster starts, such as `0`; by default the one whose timer
-    /// ends first.
-    #[schemars(extend("x-drawn" = false, "x-default-8" = 0))]
-    pub first_leader: Option<u32>,
+    /// Node that stands for election as soon as the cluster starts, such as `0`. With `elected` it is the one whose
+    /// timer ends first.
+    #[schemars(extend("x-drawn" = false))]
+    pub first_leader: FirstLeader,
     /// Maximum number of requests that the leader proposes together, at least 1.
     #[schemars(range(min = 1))]
-    #[schemars(extend("x-drawn-since" = 8, "x-default-8" = 100))]
     pub batch: u32,
     /// Time for which the leader collects requests for a batch. With `0ms` a batch takes what came while the
     /// leader was busy.
-    #[schemars(extend("x-drawn-since" = 8))]
     #[schemars(extend("x-needs" = "batch!=1"))]
     pub batch_delay: Duration,
     /// Whether a server collects pre-votes before it stands for election (dissertation, 9.6).
@@ -123,8 +123,8 @@ impl Default for Config {
             election_timeout: DurationRange::from_millis(150, 300),
             heartbeat: Duration::from_millis(50),
             max_entries_per_append: 64,
-            first_leader: None,
-            batch: 1,
+            first_leader: FirstLeader::Node(0),
+            batch: 100,
             batch_delay: Duration::ZERO,
             pre_vote: false,
             check_quorum: false,
@@ -150,7 +150,7 @@ impl Config {
         if let Some(members) = self.members {
             errors.need_within("members", 1..=cluster.n.min(MOST_NODES), members);
         }
-        if let Some(first) = self.first_leader {
+        if let FirstLeader::Node(first) = self.first_leader {
             errors.need_within("first_leader", 0..=cluster.n - 1, first);
         }
         let (timeout, heartbeat) = (self.election_timeout, self.heartbeat);

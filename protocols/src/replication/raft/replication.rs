@@ -12,7 +12,6 @@
 
 use std::collections::VecDeque;
 
-use sim_core::corrections::Correction;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::protocol::DiskMark;
 use sim_core::protocol_event::ProtocolEvent;
@@ -326,8 +325,7 @@ impl<M: Machine> Raft<M> {
 
     /// Sends a follower what it lacks: all at once if its log is known to agree, up to a limit.
     fn send_backlog(&mut self, follower: NodeId, ctx: &mut Context<'_, M>) {
-        let appends = if ctx.has(Correction::AsPublished) { APPENDS_AT_ONCE } else { 1 };
-        self.send_appends(follower, appends, ctx.config().max_entries_per_append, ctx);
+        self.send_appends(follower, APPENDS_AT_ONCE, ctx.config().max_entries_per_append, ctx);
     }
 
     /// Sends a follower that is behind the next [part](catch_up) of its payloads, unless earlier ones still wait. All

@@ -29,7 +29,6 @@ pub struct Config {
     pub timeout_growth: Duration,
     /// Time after each block before the next one is proposed, so that late votes come in (CometBFT's
     /// `timeout_commit`).
-    #[schemars(extend("x-drawn-since" = 8))]
     pub commit_pause: Duration,
     /// Maximum number of requests in a block, at least 1.
     #[schemars(range(min = 1))]

@@ -28,11 +28,9 @@ pub struct Config {
     pub first_leader: Option<u32>,
     /// Maximum number of requests that the primary proposes together, at least 1.
     #[schemars(range(min = 1))]
-    #[schemars(extend("x-drawn-since" = 8, "x-default-8" = 100))]
     pub batch: u32,
     /// Time for which the primary collects requests for a batch. With `0ms` a batch takes what came while the
     /// primary was busy.
-    #[schemars(extend("x-drawn-since" = 8))]
     #[schemars(extend("x-needs" = "batch!=1"))]
     pub batch_delay: Duration,
 }
@@ -43,7 +41,7 @@ impl Default for Config {
             view_change_timeout: Duration::from_millis(150),
             heartbeat: Duration::from_millis(50),
             first_leader: None,
-            batch: 1,
+            batch: 100,
             batch_delay: Duration::ZERO,
         }
     }

@@ -46,7 +46,6 @@ pub struct Config {
     pub interval: Duration,
     /// Whether states and deltas leave as soon as an update is made, to all others, as operations always do.
     /// Otherwise they wait for `interval`.
-    #[schemars(extend("x-drawn-since" = 8, "x-default-8" = true))]
     #[schemars(extend("x-needs" = "sync=state,delta", "x-assumed" = "updates are sent at once"))]
     pub eager: bool,
     /// Number of peers that a replica contacts each time; 1 to n−1.
@@ -73,7 +72,7 @@ impl Default for Config {
             data: Type::OrSet,
             sync: Sync::State,
             interval: Duration::from_millis(100),
-            eager: false,
+            eager: true,
             fanout: 1,
             peers: Peers::Random,
             back_propagation: false,

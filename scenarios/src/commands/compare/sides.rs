@@ -313,17 +313,13 @@ fn configurations(scenario: &Scenario) -> Vec<(String, Edit)> {
     if all.len() > 1 { all } else { Vec::new() }
 }
 
-/// Which versions and rules made the sides that are folders, unless all runs are of this version.
+/// Which versions made the sides that are folders, unless all runs are of this version.
 pub(super) fn of_versions(args: &CompareArgs) -> Vec<Caveat> {
     let (mut sides, mut engines) = (Vec::new(), Vec::new());
-    let mut has_earlier_rules = false;
     for reference in &meant(args) {
         let own = if let Some(folder) = folder(args, reference) {
             // Tables of other programs have no recipe.
             let Ok(recipe) = PlanFile::read(&folder) else { continue };
-            let plan = recipe.plan_in(&folder, None);
-            has_earlier_rules |=
-                plan.is_ok_and(|it| it.points.iter().any(|it| it.has_earlier_rules()));
             recipe.engines
         } else {
             vec![results::ENGINE.to_owned()]
@@ -335,7 +331,7 @@ pub(super) fn of_versions(args: &CompareArgs) -> Vec<Caveat> {
         true => caveat::of_versions(&engines),
         false => Some(Caveat::UnlikeVersions { sides }),
     };
-    versions.into_iter().chain(has_earlier_rules.then_some(Caveat::EarlierRules)).collect()
+    versions.into_iter().collect()
 }
 
 /// The folder of results that a reference names, if it does.

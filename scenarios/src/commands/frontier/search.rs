@@ -91,7 +91,6 @@ impl<'a> Search<'a> {
 
         let base = load(args, &laid, &[])?;
         let point = &base.points[0];
-        crate::commands::note_earlier_rules(std::slice::from_ref(point), terminal);
         let (nodes, contract) = (point.simulation.setup().nodes, point.simulation.contract());
         let mut axes = Vec::new();
         let mut sources = Sources::default();

@@ -5,7 +5,6 @@ use sim_core::bounds::Bounds;
 use sim_core::simulation::Entry;
 
 use crate::base::registry;
-use crate::load::defaults::{Defaults, NEWEST};
 use crate::load::need::Need;
 use crate::load::schema;
 
@@ -158,12 +157,7 @@ fn meaning(property: &Json, definitions: &Map<String, Json>) -> String {
     if let Some(need) = Need::of(property) {
         said += &format!(" Applies {need}.");
     }
-    match Defaults(NEWEST).value(property) {
-        Some(value) => {
-            format!("{said} With `defaults = {NEWEST}`: {}.", crate::load::point::inline(value))
-        }
-        None => said,
-    }
+    said
 }
 
 /// The definition that a schema refers to.

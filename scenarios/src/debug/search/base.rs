@@ -18,7 +18,6 @@ use super::machines::{BLACKOUTS, Learned};
 use super::settings::Settings;
 use crate::base::key;
 use crate::debug::policy::Policy;
-use crate::load::draft::provenance::Provenance;
 use crate::load::draw::Draw;
 use crate::load::machines::{INCIDENT, incidents};
 use crate::load::placement::{self, PLACEMENT};
@@ -151,7 +150,7 @@ impl<'a> Base<'a> {
         let written = point.document();
         let mut document = point.resolved();
         // Partitions are drawn, so the clients stand where they would if the scenario had one.
-        if point.derived.provenance == Provenance::Fresh
+        if !point.derived.is_stored
             && written.at(PLACEMENT).is_none()
             && let Some((rule, _)) = placement::default(&written, point.entry)
         {
@@ -177,7 +176,7 @@ impl<'a> Base<'a> {
             point,
             expected,
             unguaranteed,
-            draw: Draw::around(point.entry, &document, crate::load::defaults::NEWEST, &is_set),
+            draw: Draw::around(point.entry, &document, &is_set),
             features: schema.get(FEATURES).and_then(Json::as_array).cloned().unwrap_or_default(),
             stronger: OnceLock::new(),
             is_set: Box::new(is_set),

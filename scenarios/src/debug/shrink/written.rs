@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 
 use records::guard::{counted, guarded};
 use serde_json::{Map, Value as Json, json};
-use sim_core::corrections::Correction;
-use sim_core::edition::Edition;
 use sim_core::fault::{CrashKeeps, Fault, FaultSpec, When};
 use sim_core::outcome::{Judgement, Measure, Verdict};
 use sim_core::time::Duration;
@@ -19,10 +17,9 @@ use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::base::text_file::FORMAT;
 use crate::debug::policy::Policy;
-use crate::load::defaults::DEFAULTS;
+use crate::load::case;
 use crate::load::draft::file::FORMAT_KEY;
 use crate::load::point::{self, Point};
-use crate::load::{case, placement};
 use crate::runs::results::ENGINE;
 use crate::runs::table::assumptions;
 
@@ -215,16 +212,6 @@ pub(crate) fn regression(
         (None, None) => Seeds::List(vec![after.seed]),
     };
     let mut root = longer.map_or_else(|| after.document.clone(), |it| it.document);
-    // A case that was found under earlier rules keeps them only if it needs them to fail.
-    if point.has_earlier_rules() {
-        let mut current = without_rules(root.clone());
-        if current["defaults"].is_null() {
-            current["defaults"] = json!(DEFAULTS);
-        }
-        if shows(&current, after.seed, failure) {
-            root = current;
-        }
-    }
     // An audit that the protocol lacks would leave the test undecided for ever.
     if let Some(checks) = root.get_mut("check").and_then(Json::as_array_mut)
         && let Some(kept) = kept_point(shrunk)
@@ -311,36 +298,9 @@ fn text_of(
     Unwritten { comments: words.into(), root, failure: failure.reason.clone() }
 }
 
-/// A scenario without the keys that select the rules of an earlier release.
-fn without_rules(mut root: Json) -> Json {
-    if let Some(keys) = root.as_object_mut() {
-        keys.retain(|key, _| key != "edition" && key != "corrections");
-    }
-    // Without these keys it is no stored run, so it has to say where the clients of that run stood.
-    if let Some(rule) = placement::earlier(&point::settings(&root)) {
-        *key::CLIENT_PLACEMENT.slot(&mut root) = json!(rule);
-    }
-    root
-}
-
-/// Whether a scenario shows this failure under this seed.
-fn shows(root: &Json, seed: u64, failure: &Failure) -> bool {
-    point::build("", point::settings(root), Vec::new()).is_ok_and(|point| {
-        Failure::of(&failure.judge(guarded(point.simulation.as_ref(), seed))).as_ref()
-            == Some(failure)
-    })
-}
-
-/// A scenario file with these comments at its top. It names its defaults, as a later release may have others.
+/// A scenario file with these comments at its top.
 pub fn file_of(comments: &[String], mut root: Json) -> String {
     root[FORMAT_KEY] = json!(FORMAT);
-    if root["defaults"].is_null() {
-        root["defaults"] = json!(DEFAULTS);
-    }
-    // Today's rules need no key, and a later fix then applies to the file.
-    if root["corrections"] == json!(Correction::ALL) && root["edition"] == json!(Edition::LATEST) {
-        root = without_rules(root);
-    }
     let mut text: String = comments.iter().map(|words| format!("# {words}\n")).collect();
     // A plain value after a table would belong to that table.
     let mut order = ORDER.to_vec();
@@ -357,17 +317,15 @@ pub fn file_of(comments: &[String], mut root: Json) -> String {
             text.push_str(&in_toml(key, value));
         }
     }
-    crate::load::rewrite::shortened(&text, None).unwrap_or(text)
+    crate::load::rewrite::shortened(&text).unwrap_or(text)
 }
 
 /// The keys of a scenario in the order in which people write them.
-const ORDER: [&str; 28] = [
+const ORDER: [&str; 26] = [
     "name",
     "known",
     FORMAT_KEY,
-    "defaults",
-    "edition",
-    "corrections",
+    "stored",
     "horizon",
     "linger",
     "gst",

@@ -48,10 +48,10 @@ impl<'a> File<'a> {
         let harness = harness::recognise(&source, (shown, input), &mut options)?;
         let mut layout = Layout::of(&source, &options, is_joined)?;
         // A harness has its own way to say that a call failed.
-        if !options.is_as_released && harness.name.is_empty() {
+        if harness.name.is_empty() {
             layout.find_errors(&source, &options)?;
         }
-        if !options.is_as_released && !harness.has_likelihoods {
+        if !harness.has_likelihoods {
             layout.flatten(&source)?;
         }
         layout.describe(&source, harness.name, input);
@@ -61,7 +61,7 @@ impl<'a> File<'a> {
         {
             input.note(0, &format!("where `{name}` lists several values, a right answer has all of them in that order, with commas"));
         }
-        let has_missing_marks = options.failed.is_none() && !options.is_as_released;
+        let has_missing_marks = options.failed.is_none();
         if let Some(truth) = layout.truth.as_ref().filter(|_| has_missing_marks)
             && let Some(row) = (0..source.len()).find(|row| is_missing(&source.cell(*row, truth)))
         {

@@ -46,7 +46,7 @@ pub(super) fn recognise(
     (shown, input): (&str, &Input<'_>),
     options: &mut Options,
 ) -> Result<Harness, Wrong> {
-    let Some((_, first)) = source.objects().first().filter(|_| !options.is_as_released) else {
+    let Some((_, first)) = source.objects().first() else {
         return Ok(Harness::default());
     };
     let document = source.header.as_ref().unwrap_or(first);

@@ -119,7 +119,7 @@ impl Join<'_> {
     }
 
     pub(super) fn compares_values(&self) -> bool {
-        self.options.compare != Comparison::Text && !self.options.is_as_released
+        self.options.compare != Comparison::Text
     }
 
     /// The key of an answer.
@@ -138,11 +138,7 @@ impl Join<'_> {
 
     /// The key of the name of a question or an agent.
     fn name_key(&self) -> fn(&str) -> (String, String) {
-        if self.options.is_as_released {
-            |name| (name.to_owned(), name.to_owned())
-        } else {
-            |name| (normalized(name), name.to_owned())
-        }
+        |name| (normalized(name), name.to_owned())
     }
 
     fn describe(&self, (file, line): (usize, usize)) -> String {
@@ -239,7 +235,7 @@ impl Join<'_> {
         let key = self.text_key();
         let is_failed = |(place, text): (u32, &String)| match &self.options.failed {
             Some(marks) => marks.iter().any(|mark| key(mark).0 == key(text).0),
-            None if self.options.is_as_released || truths.contains(&place) => false,
+            None if truths.contains(&place) => false,
             None => is_failure(text),
         };
         let is_failed: Vec<bool> = (0..).zip(&self.texts.all).map(is_failed).collect();
@@ -488,11 +484,9 @@ impl Join<'_> {
     }
 
     pub(super) fn table(&mut self) -> Result<AnswerTable, String> {
-        if !self.options.is_as_released {
-            self.check_overlap()?;
-            if self.options.missing != Some(Unscored::Failed) {
-                self.keep_shared_questions()?;
-            }
+        self.check_overlap()?;
+        if self.options.missing != Some(Unscored::Failed) {
+            self.keep_shared_questions()?;
         }
         self.drop_failed();
         self.follow_scorer();
@@ -542,9 +536,7 @@ impl Join<'_> {
         table.truths = (0..questions).map(|question| Some(self.truths.get(&question)?.0)).collect();
         table.questions = std::mem::take(&mut self.questions.all);
         table.texts = std::mem::take(&mut self.texts.all);
-        if !self.options.is_as_released {
-            drop_unused_texts(&mut table);
-        }
+        drop_unused_texts(&mut table);
         if self.truths.is_empty() {
             self.notes.push("no truth; if a column has it, add answers.truth=NAME".to_owned());
         }

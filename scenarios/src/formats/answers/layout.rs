@@ -52,12 +52,8 @@ pub(super) fn is_question(name: &str, options: &Options) -> bool {
         Some(named) => {
             named.split(',').chain([&**named]).any(|it| name.eq_ignore_ascii_case(it.trim()))
         }
-        None => names(QUESTION, options).any(|known| is_called(name, known)),
+        None => QUESTION.split(' ').any(|known| is_called(name, known)),
     }
-}
-
-fn names(all: &'static str, options: &Options) -> impl Iterator<Item = &'static str> {
-    all.split(' ').take(if options.is_as_released { 1 } else { usize::MAX })
 }
 
 fn has_word(name: &str, all: &str) -> bool {
@@ -134,7 +130,7 @@ impl Free<'_> {
     /// The columns with one of these names, by precedence.
     fn called(&self, all: &'static str) -> Vec<Column> {
         let find = |known| self.columns.iter().find(|it| is_called(&it.name, known)).cloned();
-        names(all, self.options).filter_map(find).collect()
+        all.split(' ').filter_map(find).collect()
     }
 
     fn first(&mut self, all: &'static str) -> Option<Column> {
@@ -189,7 +185,6 @@ impl Free<'_> {
         };
         let may_vote = |column: &&Column| match column.shape {
             Shape::Inner => false,
-            _ if self.options.is_as_released => true,
             shape => shape == Shape::Plain && !is_metadata(&column.name),
         };
         self.columns.iter().filter(may_vote).cloned().collect()
@@ -197,9 +192,6 @@ impl Free<'_> {
 
     /// The columns that each hold the answers of one agent.
     fn voters(&self, question: &[Column], truth: Option<&Column>) -> Result<Voters, Wrong> {
-        if self.options.is_as_released {
-            return Ok(Voters { columns: self.candidates(), ..Voters::default() });
-        }
         let head = self.source.head();
         let voters = kinds::voters(self.source, self.options, self.candidates(), truth).map_err(
             |words| (head, format!("several groups of columns may be the agents: add {words}")),
@@ -346,7 +338,6 @@ impl Layout {
         if truth.is_none()
             && answers.is_empty()
             && options.correct.is_none()
-            && !options.is_as_released
             && let Some(answer) = answer.clone().or_else(|| free.called(ANSWER).into_iter().next())
         {
             correct = free.verdicts(&answer);
@@ -357,7 +348,6 @@ impl Layout {
             // Where each question has one row, a column `judge` has the answers of one agent.
             if answer.is_none()
                 && has_agent
-                && !options.is_as_released
                 && !question.is_empty()
                 && distinct(source, &question) < source.len()
             {
@@ -367,7 +357,7 @@ impl Layout {
                 }
             }
         }
-        if options.sample.is_none() && !options.is_as_released && answer.is_some() {
+        if options.sample.is_none() && answer.is_some() {
             sample = free.first(SAMPLE);
         }
         // Keys whose truths differ are questions, as are keys that join the files of several models.
@@ -427,7 +417,7 @@ impl Layout {
                         ))
                     })?)
                 }
-                _ if !is_wide || voices.is_empty() || options.is_as_released => None,
+                _ if !is_wide || voices.is_empty() => None,
                 Some(name) if source.column(name).is_some() => {
                     return Err(free.refuse(&format!(
                         "each agent has its own column, so answers.{key} needs a `*` for its name, as in \

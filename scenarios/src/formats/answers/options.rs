@@ -50,10 +50,6 @@ pub(crate) struct Options {
     /// What becomes of a question for which some agent has no row.
     pub(super) missing: Option<Unscored>,
     pub(super) compare: Comparison,
-    /// Whether the file is a copy that a release up to format 4 stored. It is read as it was then, so that its runs
-    /// repeat: columns have fixed names, all others vote, and answers are text.
-    #[serde(skip)]
-    pub(crate) is_as_released: bool,
 }
 
 impl Options {

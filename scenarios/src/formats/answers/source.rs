@@ -59,13 +59,11 @@ pub(super) struct Source<'a> {
     pub(super) rows: Rows<'a>,
     /// What a single document of JSON has beside its list of rows.
     pub(super) header: Option<Node<'a>>,
-    is_as_released: bool,
 }
 
 impl<'a> Source<'a> {
     /// The head of a sheet is the row with a column that identifies a question.
     pub(super) fn read(input: &Input<'a>, options: &Options) -> Result<Self, Wrong> {
-        let is_as_released = options.is_as_released;
         let first = input.first();
         let is_list = first
             .strip_prefix('[')
@@ -88,11 +86,10 @@ impl<'a> Source<'a> {
         }
         let head = input.text.lines().nth(sheet.line() - 1).unwrap_or_default();
         let rows = Rows::Sheet(sheet, !head.contains(','));
-        Ok(Self { columns, rows, header: None, is_as_released })
+        Ok(Self { columns, rows, header: None })
     }
 
     fn of_json(input: &Input<'a>, options: &Options) -> Result<Self, Wrong> {
-        let is_as_released = options.is_as_released;
         let line = input.line_finder();
         let mut values = json::values(input.text).map_err(|at| {
             let start = input.text.as_bytes()[..at].iter().rposition(|byte| *byte == b'\n');
@@ -126,7 +123,7 @@ impl<'a> Source<'a> {
             add_inner(key, value, &mut seen, &mut columns);
         }
         let rows = Rows::Json(values.into_iter().map(|row| (line(row.start), row)).collect());
-        Ok(Self { columns, rows, header, is_as_released })
+        Ok(Self { columns, rows, header })
     }
 
     pub(super) fn len(&self) -> usize {
@@ -177,9 +174,6 @@ impl<'a> Source<'a> {
     pub(super) fn cell(&self, row: usize, column: &Column) -> Cow<'_, str> {
         match &self.rows {
             Rows::Sheet(sheet, _) => sheet.rows[row].1.get(column.place).unwrap_or_default().into(),
-            Rows::Json(rows) if self.is_as_released => {
-                rows[row].1.at(&column.name).map(Node::rewritten).unwrap_or_default()
-            }
             Rows::Json(rows) => rows[row].1.text_at(&column.name),
         }
     }
@@ -225,7 +219,6 @@ fn take_rows<'a>(
         }
         match lists.pop() {
             Some((_, list)) => list,
-            None if options.is_as_released => return Ok(None),
             None if choices.is_empty() => return take_rows_of_object(document, options),
             None => {
                 return Err((0, format!("name the list of rows: add {}", choices.join(" or "))));

@@ -64,7 +64,7 @@ pub(super) fn election(
         marks.dedup();
         let mut groups: Vec<Vec<usize>> = Vec::new();
         for rank in marks.chunk_by(|one, other| one.0 == other.0) {
-            let name = if input.is_whole { plain(rank[0].1) } else { rank[0].1.to_lowercase() };
+            let name = plain(rank[0].1);
             if rank.len() > 1 || name == "overvote" {
                 if options.overvote_exhausts {
                     break;

@@ -88,8 +88,7 @@ fn read(input: &Input<'_>, options: &Options) -> Result<Election, Wrong> {
     let sheet = sheet.ok_or((1, "there is no table of ballots".to_owned()))?;
     let count_at = sheet.names.iter().position(is_count);
     let counts = |(line, row): &(usize, StringRecord)| {
-        let cell =
-            count_at.and_then(|at| row.get(at).or(input.is_whole.then_some(""))).unwrap_or("1");
+        let cell = count_at.map_or("1", |at| row.get(at).unwrap_or_default());
         // Nobody writes whole ballots with three decimals, so these are thousands.
         let count = match cell.split_once(['.', ',']) {
             Some((thousands, rest)) if rest.len() == 3 && thousands != "0" => {
@@ -111,7 +110,7 @@ fn read(input: &Input<'_>, options: &Options) -> Result<Election, Wrong> {
     let Some(cells) = options.cells else {
         return by_rank(input, options, &sheet, &counts, columns.collect());
     };
-    let is_sum = |name| input.is_whole && is_total(name) && words(name).len() == 1;
+    let is_sum = |name| is_total(name) && words(name).len() == 1;
     let (about, own): (Vec<_>, Vec<_>) =
         columns.partition(|(_, name)| has(name, &ABOUT) || is_sum(name));
     input.unused("columns", about.iter().map(|(_, name)| name));

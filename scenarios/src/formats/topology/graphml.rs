@@ -36,8 +36,8 @@ fn read(input: &Input<'_>, (): &()) -> Result<Graph, Wrong> {
             let own = node
                 .children()
                 .find(|it| it.has_tag_name("data") && it.attribute("key") == key.attribute("id"));
-            let is_for_it = input.is_whole
-                && key.attribute("for").is_none_or(|it| it == "all" || node.has_tag_name(it));
+            let is_for_it =
+                key.attribute("for").is_none_or(|it| it == "all" || node.has_tag_name(it));
             let default = key.children().find(|it| is_for_it && it.has_tag_name("default"));
             let value = own.map_or(default.and_then(|it| it.text()), |it| it.text())?;
             Some((key.attribute("attr.name")?.to_owned(), value.trim().to_owned()))

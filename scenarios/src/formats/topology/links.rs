@@ -35,11 +35,7 @@ fn link(
     options: &Options,
 ) -> Result<Path, Wrong> {
     let line = edge.line;
-    let mut number = |field| match field {
-        Field::Delay => edge.number(field),
-        _ if input.is_whole => edge.number(field),
-        _ => Ok(edge.number(field).ok().flatten().filter(|_| field == Field::Bandwidth)),
-    };
+    let mut number = |field| edge.number(field);
     let told = match number(Field::Delay)? {
         None => number(Field::RoundTrip)?.map(|it| it / 2.0),
         told => told,
@@ -100,11 +96,7 @@ pub(super) fn topology(
             continue;
         }
         let link = link(edge, [&graph.nodes[from], &graph.nodes[to]], input, options)?;
-        edges.push((
-            [from, to],
-            link,
-            if input.is_whole { is_directed(edge)? } else { Some(false) },
-        ));
+        edges.push(([from, to], link, is_directed(edge)?));
     }
     if edges.is_empty() {
         return Err((1, "there is no link".into()));

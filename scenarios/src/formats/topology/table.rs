@@ -51,7 +51,7 @@ fn read(input: &Input<'_>, (): &()) -> Result<Graph, Wrong> {
                 if cell.is_empty() {
                     return Err((*line, format!("column `{name}` is empty")));
                 }
-                if let Some(other) = spellings.insert(bare, cell).filter(|_| input.is_whole) {
+                if let Some(other) = spellings.insert(bare, cell) {
                     return Err((
                         *line,
                         format!("`{cell}` would be another place than `{other}`; spell both alike"),

@@ -151,6 +151,10 @@ impl<'a> Values<'a> {
         {
             *value = with_quotes(value);
         }
+        if NODE_NUMBERS.contains(&path.as_str()) {
+            *value = each_item(value, |item| self.number(item));
+            return;
+        }
         if value.starts_with(['[', '{', '"']) || self.vocabulary.takes_text(path) {
             return;
         }
@@ -167,7 +171,6 @@ impl<'a> Values<'a> {
                 return;
             }
             path if NODES.contains(&path) => return,
-            path if NODE_NUMBERS.contains(&path) => each_item(value, |item| self.number(item)),
             _ => each_item(value, |item| self.quantity(item)),
         };
     }

@@ -35,7 +35,8 @@ pub(super) fn fetch(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Di
             (files.find)(&format!("{DATA}{ANSWERS}{text}"), files.folder).map_err(|error| {
                 wrong(clean(&format!("cannot read the answers: {error}")), name.origin)
             })?;
-        files.sources.has_released_answers |= !found.stem.starts_with(ANSWERS);
+        files.sources.has_rows_for_one_agent |=
+            crate::migrate::recipes::has_rows_for_one_agent(&found);
         fetched.push(files.sources.add(found.shown, found.text));
     }
     field.settings = settings_at(&json!(fetched), named.origin);
@@ -53,15 +54,12 @@ pub(crate) fn read(root: &mut Settings, sources: &mut Sources) -> Result<(), Dia
     };
     // A file replaces the table of a scenario that it extends.
     take(setting, "table");
-    let mut options: Options =
+    let options: Options =
         setting.read().map_err(|error| Diagnostic::of_settings(&error, setting))?;
-    options.is_as_released = sources.has_released_answers;
     let mut inputs = Vec::new();
     for number in fetched.read::<Vec<usize>>().unwrap_or_default() {
         let source = sources.get(number).ok_or_else(|| wrong(NO_FILE, fetched.origin))?;
-        let mut input = Input::new(&source.text);
-        input.is_whole = !sources.reads_as_stored;
-        inputs.push((source.name.as_str(), input));
+        inputs.push((source.name.as_str(), Input::new(&source.text)));
     }
     if inputs.is_empty() {
         return Err(wrong(NO_FILE, fetched.origin));

@@ -15,9 +15,6 @@ use crate::formats::{fio, ping};
 /// Delays within this factor of each other are drawn as their mean, so that a long table makes a short scenario.
 const ALIKE: f64 = 1.01;
 
-/// Points of the quantile function that earlier builds made of a column.
-const STORED_POINTS: usize = 200;
-
 /// The sum of the weights of a histogram's buckets.
 const WEIGHTS: f64 = 1e8;
 
@@ -88,11 +85,7 @@ pub(super) fn latency(
     };
     delays.sort_by(f64::total_cmp);
     let is_round_trip = options.is.unwrap_or(way) == Way::RoundTrip;
-    let distribution = if input.is_whole {
-        mixture(&delays, is_round_trip)
-    } else {
-        as_stored(&delays, is_round_trip)
-    };
+    let distribution = mixture(&delays, is_round_trip);
 
     let mut line = understood(delays.len() as f64, median(&delays), is_round_trip, used);
     let mut loss = None;
@@ -218,16 +211,4 @@ fn mixture(mut delays: &[f64], is_round_trip: bool) -> Json {
         parts.push(part(alike.len(), alike.iter().sum::<f64>() / alike.len() as f64 - back));
     }
     json!({ "dist": "mixture", "parts": parts, "paired": is_round_trip })
-}
-
-fn as_stored(delays: &[f64], is_round_trip: bool) -> Json {
-    let (last, halves) = (delays.len() - 1, if is_round_trip { 2.0 } else { 1.0 });
-    let points = last.clamp(1, STORED_POINTS);
-    let point = |at: usize| {
-        json!([
-            format!("{:.6}%", at as f64 * 100.0 / points as f64),
-            time(delays[at * last / points] / halves)
-        ])
-    };
-    json!({ "dist": "empirical", "points": (0..=points).map(point).collect::<Json>() })
 }

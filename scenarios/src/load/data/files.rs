@@ -43,8 +43,7 @@ impl Files<'_> {
         let found = (self.find)(&format!("{DATA}{name}"), self.folder).map_err(|error| {
             wrong(clean(&format!("cannot read {what}: {}", error.reason())), file.origin)
         })?;
-        let mut input = Input::new(&found.text);
-        input.is_whole = !self.sources.reads_as_stored;
+        let input = Input::new(&found.text);
         let value = read(&input, options).map_err(|it| wrong(at(&found.shown, it), file.origin))?;
         self.sources.notes.extend(input.notes(&found.shown));
         Ok((value, found))

@@ -66,7 +66,7 @@ pub(super) fn round_trips(
     let tables = tables(input, column.as_deref())?;
     let wrong_unit = || (0, "`unit` must be ns, us, ms or s".to_owned());
     let given = unit.map(|it| nanos_of(&it).ok_or_else(wrong_unit)).transpose()?;
-    let is_one_way = is == Some(Way::OneWay) && input.is_whole;
+    let is_one_way = is == Some(Way::OneWay);
     // A table that names no unit has that of the last one that does.
     let usual = tables.iter().rev().find_map(|(_, heading)| unit_in(heading)).unwrap_or(1e6);
     let mut pairs = Pairs::new();

@@ -14,7 +14,7 @@ use crate::base::assumed::SHARED;
 use crate::base::document::{items, items_at, take_at, text_of};
 use crate::base::key;
 use crate::load::curve::{self, CURVE, REASON, Search};
-use crate::load::defaults::schemas;
+use crate::load::own_keys::schemas;
 use crate::load::pace;
 
 /// The keys of `[workload]` that only a benchmark has.

@@ -7,7 +7,7 @@ use sim_core::time::Duration;
 
 use super::{Assumed, DEFAULT, Derivation};
 use crate::base::key;
-use crate::load::defaults::schemas;
+use crate::load::own_keys::schemas;
 use crate::systems::runs::resolve;
 
 fn of_views(views: u32) -> String {

@@ -30,8 +30,7 @@ impl Derivation<'_> {
         }
         // Each client that writes a key at the same time adds a sibling, and an entry to every version.
         const MOST_CLIENTS: u32 = 50;
-        let is_current = crate::load::defaults::has_current_rules(self.root);
-        if nodes > MOST_CLIENTS && is_current && !self.has("workload.operations") {
+        if nodes > MOST_CLIENTS && !self.has("workload.operations") {
             let words = format!("{MOST_CLIENTS} clients");
             self.assume("workload.clients", json!(MOST_CLIENTS), &words, "from the number of keys");
         }

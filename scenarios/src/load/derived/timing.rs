@@ -24,7 +24,6 @@ use super::rounds::Rounds;
 use super::{Derivation, slowest_call, spoken, spoken_range, times};
 use crate::base::document::{items_at, merge, table, text_of};
 use crate::base::values::plain;
-use crate::load::defaults::has_current_rules;
 use crate::load::open::{limits_on_harm, outlasting};
 use crate::load::pace;
 use crate::load::phrase::RPO;
@@ -159,8 +158,7 @@ impl Derivation<'_> {
         // A client may have to ask every node once.
         let round = times(client, if is_service { (nodes + 1).min(20) } else { 1 });
         // Its agents take over as facilitator in turn, each one period after the one before.
-        let is_current = has_current_rules(self.root);
-        let round = if self.entry.name == "consensus-builder" && is_current {
+        let round = if self.entry.name == "consensus-builder" {
             round.max(times(period, 2 * nodes))
         } else {
             round
@@ -191,7 +189,7 @@ impl Derivation<'_> {
                 until = self.extend_load(until, busy, horizon, quiet);
                 timing.wait = wait;
             }
-            self.event_limit(workload, nodes, (until, horizon), 0);
+            self.event_limit(workload, nodes, (until, horizon));
             return Some(timing);
         }
 
@@ -247,9 +245,7 @@ impl Derivation<'_> {
             "from the last request and the time to check it",
         );
 
-        let requests = workload.rate.map_or(0, |_| until.as_nanos() / gap.as_nanos().max(1));
-        let released = requests.saturating_mul(EVENTS * nodes).min(10 * Limits::default().events);
-        self.event_limit(workload, nodes, (until, horizon), released);
+        self.event_limit(workload, nodes, (until, horizon));
         Some(Timing { timeout, until, wait })
     }
 
@@ -394,34 +390,31 @@ impl Derivation<'_> {
         until
     }
 
-    /// Sets a limit on events that stops a runaway protocol, but no long run. `released` is that of the third edition.
+    /// Sets a limit on events that stops a runaway protocol, but no long run.
     fn event_limit(
         &mut self,
         workload: &Workload,
         nodes: u64,
         (until, horizon): (Duration, Duration),
-        released: u64,
     ) {
         let usual = Limits::default().events;
-        let mut events = released;
-        if has_current_rules(self.root) {
-            let at_rate = workload.rate.map(|it| {
-                until.min(horizon).as_nanos() / it.interval(self.client_batch()).as_nanos().max(1)
-            });
-            let asked = at_rate.into_iter().chain(workload.requests.map(u64::from)).min();
-            let requests = asked.unwrap_or(0).max(workload.operations.len() as u64);
-            let nodes = nodes.min(MOST_SCALED_NODES);
-            // In some protocols all nodes tell all others, twice and more.
-            let of_requests = requests.saturating_mul((EVENTS * nodes).max(4 * nodes * nodes));
-            let of_timers = usual.saturating_mul(horizon.as_nanos() / USUAL_LENGTH.as_nanos());
-            events = events.max(of_requests.saturating_add(of_timers).min(i64::MAX as u64));
-        }
+        let at_rate = workload.rate.map(|it| {
+            until.min(horizon).as_nanos() / it.interval(self.client_batch()).as_nanos().max(1)
+        });
+        let asked = at_rate.into_iter().chain(workload.requests.map(u64::from)).min();
+        let requests = asked.unwrap_or(0).max(workload.operations.len() as u64);
+        let nodes = nodes.min(MOST_SCALED_NODES);
+        // In some protocols all nodes tell all others, twice and more.
+        let of_requests = requests.saturating_mul((EVENTS * nodes).max(4 * nodes * nodes));
+        let of_timers = usual.saturating_mul(horizon.as_nanos() / USUAL_LENGTH.as_nanos());
+        let mut events = of_requests.saturating_add(of_timers).min(i64::MAX as u64);
+
         if workload.rate.is_none() && workload.requests.is_none() {
             // A closed loop is as fast as its answers, which seldom take less than a quarter of the slowest.
             let [trip, sync] = self.exchange();
             let cycle = workload.think.as_nanos() + trip.saturating_add(sync).as_nanos() / 4;
             let each = until.min(horizon).as_nanos() / cycle.max(SHORTEST_CYCLE.as_nanos());
-            let per_round = u64::from(workload.clients) * EVENTS * nodes.min(MOST_SCALED_NODES);
+            let per_round = u64::from(workload.clients) * EVENTS * nodes;
             events = events.max(each.saturating_mul(per_round).min(i64::MAX as u64));
         }
         if self.read("workload.tcp") == Some(true) {
@@ -467,8 +460,7 @@ impl Derivation<'_> {
         let timeouts = keys().filter(is_timeout).filter_map(time);
         // What grew with the time that agents think is waited for, however long.
         let ready: Option<DurationRange> = self.read("workload.ready_after");
-        let is_capped = !has_current_rules(self.root);
-        let thinking = if is_capped { None } else { ready.map(|range| times(range.max, 10)) };
+        let thinking = ready.map(|range| times(range.max, 10));
         let longest = LONGEST_PERIOD.max(thinking.unwrap_or_default());
         // The limit of a program is in processor time. Those of a process are over before liveness is due.
         let periods = keys()

@@ -24,15 +24,15 @@ use crate::base::document::{at_mut, items, splice, take, take_at};
 use crate::base::sources::Sources;
 use crate::base::values::{plain, section};
 use crate::load::catalog::is_built_in;
-use crate::load::defaults::NEWEST;
 use crate::load::dropped::Dropped;
+use crate::migrate::DEFAULTS;
 
 pub(crate) const EXAMPLE: &str = "example";
 pub(crate) const ADAPT: &str = "adapt";
 pub(crate) const TEMPLATE: &str = "template";
 
 /// Where the options of the example are noted, since the user may replace them.
-pub(super) const OPTIONS: &str = "template.options";
+pub(crate) const OPTIONS: &str = "template.options";
 
 /// The key of `[template]` that lists the settings which only the example's own case has.
 const ONLY_EXAMPLE: &str = "only_example";
@@ -96,10 +96,10 @@ pub(super) fn open_template(draft: &mut Draft<scenario::Context<'_>>) -> Step {
     let (root, sources) = (&mut draft.root, &*draft.context.sources);
     let dropped = &mut *draft.context.dropped;
     let has_own_times = parts.contains(&Part::Times);
-    let derived: &[&str] = if has_own_times { &["horizon", "patience", "defaults"] } else { &[] };
+    let derived: &[&str] = if has_own_times { &["horizon", "patience", DEFAULTS] } else { &[] };
     for key in ["title"].iter().chain(derived) {
         if let Some(value) = root.get(key).filter(|it| is_of_example(it, sources)) {
-            if *key != "defaults" {
+            if *key != DEFAULTS {
                 dropped.push(Dropped::new(key, value));
             }
             take(root, key);
@@ -117,9 +117,6 @@ pub(super) fn open_template(draft: &mut Draft<scenario::Context<'_>>) -> Step {
         root.at("workload.options").filter(|it| is_of_example(it, sources)).cloned()
     {
         let _ = splice(root, OPTIONS, Origin(0), options);
-    }
-    if has_own_times {
-        draft.set_default("defaults", &json!(NEWEST));
     }
     Ok(())
 }

@@ -6,21 +6,18 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use serde_json::json;
 use sim_core::settings::{Field, Origin, Settings, Value};
 
-use super::provenance::CORRECTIONS;
 use super::{Draft, FILE, LayerError, Step};
 use crate::base::diagnostic::{Diagnostic, clean};
-use crate::base::document::{entry_mut, leaves, merge, take};
+use crate::base::document::{leaves, merge, take};
 use crate::base::setting_names::{short_setting, stored, unify};
 use crate::base::sources::Sources;
 use crate::base::text_file::FORMAT;
 use crate::load::catalog::{self, Find, Found};
-use crate::load::defaults::NEWEST;
 use crate::load::form;
 use crate::load::variant::Variant;
-use crate::load::{machines, placement, system_file};
+use crate::load::{machines, system_file};
 
 /// The key with which a file that Synod has written names its format.
 pub(crate) const FORMAT_KEY: &str = "format";
@@ -41,14 +38,12 @@ pub(crate) struct Chain {
 
 /// What the passes over a file know.
 pub(crate) struct Context<'a> {
-    pub(super) found: Found,
-    /// Whether the file is written in the short form.
-    is_short: bool,
-    /// The comments with which a case of an earlier release begins. Empty for any other file.
-    pub(super) header: String,
-    pub(super) sources: &'a mut Sources,
-    pub(super) chain: &'a mut Chain,
-    pub(super) find: Find<'a>,
+    pub(crate) found: Found,
+    /// Whether it names its format, as all that Synod writes does.
+    pub(crate) has_format: bool,
+    pub(crate) sources: &'a mut Sources,
+    pub(crate) chain: &'a mut Chain,
+    pub(crate) find: Find<'a>,
 }
 
 /// The document over everything that it extends, each of which `find` finds.
@@ -67,8 +62,7 @@ pub(crate) fn extended(
         let source = sources.add(found.shown.clone(), &*found.text);
         sources.parse(source)?
     };
-    let header = if take_format(&mut root)? { String::new() } else { header_of_case(&found.text) };
-    let context = Context { found, is_short: form::is_new(&root), header, sources, chain, find };
+    let context = Context { found, has_format: take_format(&mut root)?, sources, chain, find };
     Ok(Draft::run(root, context, FILE)?.root)
 }
 
@@ -90,73 +84,6 @@ fn take_format(root: &mut Settings) -> Result<bool, LayerError> {
     Err(vec![Diagnostic::new("E0110", reason, settings.origin).label(label)].into())
 }
 
-/// The comments at the top of a text, from the line that an earlier release wrote above its cases.
-fn header_of_case(text: &str) -> String {
-    let is_comment = |line: &&str| line.is_empty() || line.starts_with('#');
-    let is_generated = |line: &str| {
-        line.starts_with("# Shrunk from ") && line.contains(", seed ") && line.contains(" (synod ")
-    };
-    let comments = text.lines().map(str::trim).take_while(is_comment);
-    Vec::from_iter(comments.skip_while(|line| !is_generated(line))).join("\n")
-}
-
-/// A saved case of the first four releases is a stored run, although it leaves out its defaults. Those of the first two
-/// even lack the key that names their rules.
-pub(super) fn pin_rules_of_shrunk_files(draft: &mut Draft<Context<'_>>) -> Step {
-    if draft.context.header.is_empty() {
-        return Ok(());
-    }
-    draft.set_default("found", &json!({}));
-    if let Some(corrections) = entry_mut(&mut draft.root, CORRECTIONS) {
-        // As if Synod had set it, which is what makes the points of this file stored.
-        corrections.origin = Origin(0);
-    }
-
-    let Some(release) = release_of_header(&draft.context.header) else { return Ok(()) };
-    draft.set_default(CORRECTIONS, &json!([]));
-    if release == 1 {
-        draft.set_default("defaults", &json!(1));
-    }
-    Ok(())
-}
-
-/// The release whose `shrink` wrote the four comment lines at the top of a file, if it is the first or the second.
-/// The third wrote the header of the second, with `corrections`; later ones have another second line.
-fn release_of_header(text: &str) -> Option<u8> {
-    let is_comment = |line: &&str| line.is_empty() || line.starts_with('#');
-    let comments: Vec<&str> = text.lines().map(str::trim).take_while(is_comment).collect();
-    for header in comments.windows(4) {
-        let (origin, case, effort) = (header[0], header[1], header[3]);
-        let is_generated = origin.starts_with("# Shrunk from ")
-            && origin.contains(", seed ")
-            && origin.contains(" (synod ")
-            && header[2].starts_with("# ")
-            && effort.ends_with(" tries.");
-        if is_generated && case.starts_with("# What is left: ") {
-            return Some(1);
-        }
-        if is_generated && case.starts_with("# Smallest case: ") {
-            return Some(2);
-        }
-    }
-    None
-}
-
-/// What was shrunk before clients had a place needs them where they were, or it may no longer fail.
-pub(super) fn pin_clients_of_shrunk_files(draft: &mut Draft<Context<'_>>) -> Step {
-    let is_earlier = |line: &str| {
-        let versions = ["0.1.0", "0.1.5", "0.1.6"];
-        line.starts_with("# Shrunk from ")
-            && versions.iter().any(|version| line.contains(&format!(" (synod {version})")))
-    };
-    if draft.context.header.lines().any(is_earlier)
-        && let Some(rule) = placement::earlier(&draft.root)
-    {
-        draft.set_default(placement::PLACEMENT, &json!(rule));
-    }
-    Ok(())
-}
-
 /// Replaces short and old names by their paths.
 pub(super) fn expand_short_form(draft: &mut Draft<Context<'_>>) -> Step {
     machines::lift(&mut draft.root);
@@ -167,10 +94,6 @@ pub(super) fn expand_short_form(draft: &mut Draft<Context<'_>>) -> Step {
 
 pub(super) fn read_data_files(draft: &mut Draft<Context<'_>>) -> Step {
     let Context { found, sources, find, .. } = &mut draft.context;
-    if let Some(corrections) = draft.root.get(CORRECTIONS) {
-        let is_whole = |it| crate::base::document::text_of(it) == Some("whole-files");
-        sources.reads_as_stored |= !crate::base::document::items(corrections).iter().any(is_whole);
-    }
     Ok(crate::load::data::read_in(&mut draft.root, found.folder.as_deref(), find, sources)?)
 }
 
@@ -186,14 +109,6 @@ pub(super) fn merge_extended_file(draft: &mut Draft<Context<'_>>) -> Step {
     }
     machines::lift(&mut draft.root);
     form::hand_down(&mut draft.root);
-    Ok(())
-}
-
-/// The short form has had the newest defaults since it exists.
-pub(super) fn choose_defaults_by_form(draft: &mut Draft<Context<'_>>) -> Step {
-    if draft.context.is_short {
-        draft.set_default("defaults", &json!(NEWEST));
-    }
     Ok(())
 }
 

@@ -2,20 +2,18 @@
 
 use protocols::problem::decision::Answers;
 use serde_json::json;
-use sim_core::edition::Edition;
 use sim_core::settings::{Origin, Settings, Value};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use super::provenance::Provenance;
 use super::{Draft, LayerError, Step, passes_of, sites};
 use crate::base::diagnostic::Diagnostic;
-use crate::base::document::{entry_mut, items_at, text_of};
+use crate::base::document::{entry_mut, items_at};
+use crate::base::key;
 use crate::base::numbers::spoken;
 use crate::base::registry::has_controller;
 use crate::base::values::{plain, section};
 use crate::load::curve;
-use crate::load::defaults::{Change, DEFAULTS, Defaults, NEWEST, edition, schemas};
 use crate::load::derived::{self, Assumed, Derived, Timing};
 use crate::load::flags;
 use crate::load::{form, identity, machines, presets, program, system_file, variant};
@@ -24,10 +22,6 @@ use crate::team::Team;
 
 /// What the passes over a point find out.
 pub(crate) struct Context {
-    /// What missing keys mean.
-    pub(crate) defaults: Defaults,
-    /// Under which release's rules it runs.
-    pub(crate) edition: Edition,
     /// Its protocol, unless that is among the errors.
     pub(crate) entry: Option<&'static Entry>,
     pub(crate) derived: Derived,
@@ -63,74 +57,25 @@ pub(super) const RATE_OF_LONG_RUNS: &str = "10/s";
 
 /// Runs the passes.
 pub(crate) fn prepare(root: Settings) -> Result<Draft<Context>, Vec<Diagnostic>> {
-    let provenance = Provenance::of(&root);
+    let mut errors = Vec::new();
+    let is_stored = section(&root, key::STORED.path, &mut errors).unwrap_or(false);
+    if !errors.is_empty() {
+        return Err(errors);
+    }
+
     let context = Context {
-        defaults: implied_defaults(&root, provenance),
-        edition: Edition::LATEST,
         entry: None,
-        derived: Derived { provenance, ..Derived::default() },
+        derived: Derived { is_stored, ..Derived::default() },
         answers: None,
         has_preset: false,
         written: serde_json::Value::Null,
         flags: Vec::new(),
         team: Team::default(),
     };
-    Draft::run(root, context, &passes_of(provenance)).map_err(|error| match error {
+    Draft::run(root, context, &passes_of(is_stored)).map_err(|error| match error {
         LayerError::Wrong(errors) => errors,
         LayerError::Error(error) => vec![Diagnostic::new("E0900", error.to_string(), Origin(0))],
     })
-}
-
-/// The version of the defaults of a document that names none.
-fn implied_defaults(root: &Settings, provenance: Provenance) -> Defaults {
-    // The earlier defaults need both keys, so a file that lacks one was not written for them.
-    // Nor was a mechanism, which gets them from its user.
-    let is_long_form = root.get("horizon").is_some()
-        && root.at("protocol.nodes").is_some()
-        && root.get(crate::load::mechanism::KEY).is_none();
-    Defaults(if is_long_form || provenance == Provenance::Stored { DEFAULTS } else { NEWEST })
-}
-
-/// Reads the version of the defaults and the edition.
-pub(super) fn choose_rules(draft: &mut Draft<Context>) -> Step {
-    let Draft { root, errors, context } = draft;
-    section::<Edition>(root, "edition", errors);
-    context.edition = edition(root).unwrap_or(Edition::LATEST);
-
-    let Some(version) = section(root, "defaults", errors) else { return Ok(()) };
-    context.defaults = Defaults(version);
-    if !(1..=NEWEST).contains(&version) {
-        let origin = root.get("defaults").map_or(Origin(0), |written| written.origin);
-        let error = Diagnostic::new("E0302", "invalid value for `defaults`", origin);
-        errors.push(error.label(format!("a version of the defaults, from 1 to {NEWEST}")));
-    }
-    Ok(())
-}
-
-/// Says that the form of a file has chosen its defaults, since its author may not know.
-pub(super) fn name_defaults(draft: &mut Draft<Context>) -> Step {
-    if draft.root.get("defaults").is_none() && draft.context.defaults == Defaults(DEFAULTS) {
-        let words = format!(
-            "defaults = {DEFAULTS}, since `nodes` stands under [protocol]; defaults = {NEWEST} adds varying \
-             delays, CPU time and fsync"
-        );
-        let assumed = Assumed::new("defaults", words, "from the form of the file");
-        draft.context.derived.assumed.push(assumed);
-    }
-    Ok(())
-}
-
-/// Writes what the first release took for granted.
-pub(super) fn apply_first_defaults(draft: &mut Draft<Context>) -> Step {
-    if draft.context.defaults.has(Change::ClientsApart) {
-        return Ok(());
-    }
-    draft.set_default("linger", &json!("0s"));
-    draft.set_default("workload.clients_at", &json!("node"));
-    if let Some("voting" | "consensus-builder") = draft.root.at("protocol.kind").and_then(text_of) {
-        draft.set_default("protocol.equal", &json!("listed"));
-    }
-    Ok(())
 }
 
 pub(super) fn expand_faults(draft: &mut Draft<Context>) -> Step {
@@ -178,13 +123,13 @@ pub(super) fn choose_protocol(draft: &mut Draft<Context>) -> Step {
     sites::count_machines(draft)
 }
 
-/// Fills the protocol's open keys from its preset, and then from the version of the defaults.
+/// Fills the protocol's open keys from its preset.
 pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
     let Some(entry) = draft.context.entry else { return Ok(()) };
     draft.context.written = draft.root.get("protocol").map(plain).unwrap_or_default();
     let assumed = &mut draft.context.derived.assumed;
     let mut name = |path, words, reason| assumed.push(Assumed { path, words, reason });
-    match presets::apply(&mut draft.root, entry, draft.context.defaults, &mut name) {
+    match presets::apply(&mut draft.root, entry, &mut name) {
         Ok(system) => {
             (draft.context.derived.system, draft.context.has_preset) = (system, system.is_some());
         }
@@ -206,47 +151,31 @@ pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
         let words = format!("{}, timeout {}", system.client, spoken(timeout.as_millis_f64()));
         draft.assume("workload.timeout", &json!(timeout), &words);
     }
-    // Real stores with quorums acknowledge a write that is only in the page cache.
-    if draft.context.has_preset
-        && is_of_registers(draft)
-        && draft.context.defaults.has(Change::Derives)
-    {
-        let kinds = json!({ "held": "0ms", "hint": "0ms", "dropped": "0ms" });
-        draft.assume("disk.kinds", &kinds, "writes wait for no sync");
-    }
     // Last, since it only names a preset.
     match identity::resolved_from(&draft.root, entry) {
         Ok(system) => draft.context.derived.system = draft.context.derived.system.or(system),
         Err(error) => draft.errors.push(error),
     }
-    apply_protocol_defaults(draft, entry);
     Ok(())
 }
 
-/// Sets the keys of the protocol whose default in this version is not that of its `Config`.
-fn apply_protocol_defaults(draft: &mut Draft<Context>, entry: &Entry) {
-    for (key, schema) in schemas(entry).iter() {
-        let is_derived = key == "batch" && curve::is_asked(&draft.root);
-        if let Some(value) = draft.context.defaults.value(schema).filter(|_| !is_derived) {
-            draft.set_default(&format!("protocol.{key}"), value);
-        }
+/// Real stores with quorums acknowledge a write that is only in the page cache.
+pub(super) fn assume_page_cache(draft: &mut Draft<Context>) -> Step {
+    if draft.context.has_preset && is_of_registers(draft) {
+        let kinds = json!({ "held": "0ms", "hint": "0ms", "dropped": "0ms" });
+        draft.assume("disk.kinds", &kinds, "writes wait for no sync");
     }
+    Ok(())
 }
 
 /// Derives nodes, distances and costs from what the scenario says.
 pub(super) fn derive_cluster(draft: &mut Draft<Context>) -> Step {
     section::<Timing>(&draft.root, Timing::KEY, &mut draft.errors);
-    if let Some(written) = draft.root.get(curve::CURVE) {
-        let invalid =
-            |label| Diagnostic::new("E0302", "invalid `curve`", written.origin).label(label);
-        if !matches!(written.value, Value::Bool(_) | Value::Table(_)) {
-            draft.errors.push(invalid("write true or false"));
-        } else if curve::is_asked(&draft.root) && !draft.context.defaults.has(Change::Derives) {
-            draft.errors.push(invalid("a curve needs derived settings: add defaults=8"));
-        }
-    }
-    if !draft.context.defaults.has(Change::Derives) {
-        return Ok(());
+    if let Some(written) = draft.root.get(curve::CURVE)
+        && !matches!(written.value, Value::Bool(_) | Value::Table(_))
+    {
+        let error = Diagnostic::new("E0302", "invalid `curve`", written.origin);
+        draft.errors.push(error.label("write true or false"));
     }
     // Without a protocol nothing follows, and all of it would be reported as missing.
     let Some(entry) = draft.context.entry else {
@@ -258,14 +187,9 @@ pub(super) fn derive_cluster(draft: &mut Draft<Context>) -> Step {
     Ok(())
 }
 
-/// The protocol of a point whose open settings are derived.
-fn deriving(draft: &Draft<Context>) -> Option<&'static Entry> {
-    draft.context.entry.filter(|_| draft.context.defaults.has(Change::Derives))
-}
-
 /// Chooses how long a leader keeps its turn, and how many requests a proposal takes.
 pub(super) fn assume_pace(draft: &mut Draft<Context>) -> Step {
-    let Some(entry) = deriving(draft) else { return Ok(()) };
+    let Some(entry) = draft.context.entry else { return Ok(()) };
     let assumed = derived::fill_in_pace(&mut draft.root, entry);
     draft.context.derived.assumed.extend(assumed);
     Ok(())
@@ -273,7 +197,7 @@ pub(super) fn assume_pace(draft: &mut Draft<Context>) -> Step {
 
 /// Derives the load, the timeouts and the times of a run.
 pub(super) fn derive_load(draft: &mut Draft<Context>) -> Step {
-    let Some(entry) = deriving(draft) else { return Ok(()) };
+    let Some(entry) = draft.context.entry else { return Ok(()) };
     let (assumed, timing) = derived::fill_in_load(&mut draft.root, entry);
     draft.context.derived.assumed.extend(assumed);
     draft.context.derived.timing = timing;

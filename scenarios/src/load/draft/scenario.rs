@@ -9,17 +9,13 @@ use sim_core::simulation::Entry;
 use super::file::{append, unify_names};
 use super::{Draft, LayerError, SCENARIO, Step};
 use crate::base::diagnostic::{Diagnostic, clean};
-use crate::base::document::{
-    at_mut, entry_mut, items, merge, read_at, splice, take, take_at, text_of,
-};
+use crate::base::document::{at_mut, entry_mut, items, merge, splice, take, take_at, text_of};
 use crate::base::edit::Edit;
 use crate::base::registry;
 use crate::base::sources::Sources;
 use crate::load::catalog::Find;
-use crate::load::defaults::NEWEST;
-use crate::load::derived::usual_nodes;
 use crate::load::dropped::Dropped;
-use crate::load::{data, form, machines, phrase, program};
+use crate::load::{data, form, machines, phrase};
 use crate::team::panel::{PANEL, answers};
 use crate::team::{NODES, TEAM};
 
@@ -35,6 +31,8 @@ pub(crate) struct Context<'a> {
     pub(crate) find: Find<'a>,
     /// What the passes remove of a built-in example.
     pub(crate) dropped: &'a mut Vec<Dropped>,
+    /// See [`Chain::ended`](super::file::Chain::ended).
+    pub(crate) ended_axes: &'a mut Vec<(String, String)>,
 }
 
 /// Runs the passes. Returns the tree, and the errors that did not stop them.
@@ -85,26 +83,12 @@ pub(super) fn read_answers(draft: &mut Draft<Context<'_>>) -> Step {
     data::answers::read(&mut draft.root, draft.context.sources).map_err(|error| vec![error])?;
     if let Some(answers) = answers(&draft.root) {
         draft.set_default("sweep.seeds", &json!(format!("0..{}", answers.table().questions.len())));
-        // One agent needs no row for each rule, but the sweeps that a release stored have them.
+        // One agent needs no row for each rule.
         if let ([only], false) =
-            (&answers.table().agents[..], draft.context.sources.has_released_answers)
+            (&answers.table().agents[..], draft.context.sources.has_rows_for_one_agent)
         {
             draft.set_default(PANEL, &json!([only]));
         }
-    }
-    Ok(())
-}
-
-/// Fills in what the name of a protocol stood for before these settings were derived.
-pub(super) fn restore_earlier_default_scenario(draft: &mut Draft<Context<'_>>) -> Step {
-    let defaults = read_at::<u32>(&draft.root, "defaults");
-    if draft.context.is_of_protocol
-        && defaults.is_some_and(|version| version < NEWEST)
-        && let Ok(entry) = program::protocol_of(&draft.root)
-    {
-        draft.set_default("horizon", &json!("30s"));
-        draft.set_default("patience", &json!("10s"));
-        draft.set_default("protocol.nodes", &json!(usual_nodes(entry)));
     }
     Ok(())
 }

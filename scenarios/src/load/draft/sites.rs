@@ -16,7 +16,7 @@ use crate::base::names;
 use crate::base::numbers::spoken;
 use crate::base::registry::has_controller;
 use crate::base::values::{plain, set, text};
-use crate::load::defaults::{Change, schemas};
+use crate::load::own_keys::schemas;
 use crate::load::phrase::OUTAGE;
 use crate::load::placement::{self, PLACEMENT};
 use crate::load::regions::{LAYOUT, ZONES, one_or_more};
@@ -410,7 +410,7 @@ pub(super) fn assume_voters(draft: &mut Draft<Context>) -> Step {
 /// Puts the clients beside nodes, where any other place would hide what a partition does.
 pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
     let Some(entry) = draft.context.entry else { return Ok(()) };
-    let (root, derives) = (&draft.root, draft.context.defaults.has(Change::Derives));
+    let root = &draft.root;
     let faults = items_at(root, "fault");
     let is_of = |fault: &Settings, kinds: &[&str]| {
         fault.get("kind").and_then(text_of).is_some_and(|kind| kinds.contains(&kind))
@@ -424,7 +424,7 @@ pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
     // A member passes requests on to its leader, so a client on its machine has no reason to ask another.
     let forwards = draft.context.derived.system.is_some_and(|system| system.forwards);
     let is_local = root.at(key::CLIENTS_AT.path).and_then(text_of) == Some("node");
-    if derives && forwards && is_local && are_cuts && root.at("workload.retry").is_none() {
+    if forwards && is_local && are_cuts && root.at("workload.retry").is_none() {
         take_at(&mut draft.root, key::CLIENTS_AT.path);
         draft.set_default(PLACEMENT, &json!(BESIDE_NODES));
         draft.assume("workload.retry", &json!("same"), "each client stays with its member");
@@ -435,8 +435,7 @@ pub(super) fn place_clients(draft: &mut Draft<Context>) -> Step {
     let counts_all = open::limits_on_harm(root).iter().any(|(name, _)| *name == OUTAGE);
     let is_open =
         entry.about.is_service && !is_local && root.at("protocol.clients_reach").is_none();
-    if derives
-        && counts_all
+    if counts_all
         && is_open
         && faults.iter().any(splits_a_site)
         && placement::default(root, entry).is_none()
@@ -465,8 +464,7 @@ pub(crate) fn least_lag(network: &NetworkSpec) -> Duration {
 pub(super) fn assume_lag(draft: &mut Draft<Context>) -> Step {
     let root = &draft.root;
     let is_asynchronous = read_at::<u32>(root, "protocol.acks").is_some_and(|copies| copies <= 1);
-    let derives = draft.context.defaults.has(Change::Derives);
-    if has_key(draft, "lag") && is_asynchronous && derives && has_faults(root) {
+    if has_key(draft, "lag") && is_asynchronous && has_faults(root) {
         let lag = least_lag(&read_at(root, "network").unwrap_or_default());
         draft.assume(
             "protocol.lag",

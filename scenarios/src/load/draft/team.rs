@@ -2,7 +2,6 @@
 
 use super::example::{TEMPLATE, fit_example};
 use super::{Draft, Step, point};
-use crate::load::defaults::Change;
 use crate::load::{form, mechanism};
 use crate::team::{self, Case, Team};
 
@@ -57,7 +56,7 @@ fn case(Draft { root, errors, context }: &mut Draft<point::Context>) -> Option<C
         regions: form::regions(root),
         is_use_case: root.get(mechanism::KEY).is_some(),
         is_example: derived.is_example,
-        derives: context.defaults.has(Change::Derives),
+        is_stored: derived.is_stored,
         root,
         errors,
         assumed: &mut derived.assumed,

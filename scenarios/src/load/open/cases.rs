@@ -13,7 +13,6 @@ use crate::base::diagnostic::quoted;
 use crate::base::document::splice;
 use crate::base::key;
 use crate::base::values::{settings_at, text};
-use crate::load::draft::provenance::Provenance;
 use crate::load::phrase::RPO;
 use crate::load::placement::{NODES_WITHOUT_CLIENT, PLACEMENT};
 use crate::load::point::{Point, build};
@@ -64,7 +63,7 @@ impl Case {
 /// The cases beside the point itself, those with the fewest changes first.
 pub(crate) fn of(point: &Point) -> Vec<Case> {
     // A stored run has made every choice, and a review has a point for each.
-    if point.derived.provenance == Provenance::Stored || point.failure_in_review().is_some() {
+    if point.derived.is_stored || point.failure_in_review().is_some() {
         return Vec::new();
     }
 

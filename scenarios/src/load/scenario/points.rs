@@ -167,7 +167,7 @@ impl Grid<'_> {
     ) {
         let Some(first) = points.pop() else { return };
         let is_set = |path: &str| document.at(path).is_some();
-        let draw = Draw::around(first.entry, &first.resolved(), first.defaults(), is_set);
+        let draw = Draw::around(first.entry, &first.resolved(), is_set);
         let build = |settings: Vec<(String, Json)>| {
             let (mut document, mut params) = (document.clone(), params.clone());
             for (path, value) in settings {

@@ -9,8 +9,8 @@ use crate::base::lists::{distinct, grouped};
 use crate::base::numbers::{short, spoken};
 use crate::findings::saturation::{Curve, Limit, Resource, expiring_timeout, limit};
 use crate::findings::sweep::Findings;
-use crate::load::defaults::schemas;
 use crate::load::identity::identity;
+use crate::load::own_keys::schemas;
 use crate::load::point::Point;
 
 fn words(limit: Limit) -> String {

@@ -8,7 +8,6 @@ use crate::interface::placement::Placement;
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::stores::{MessageStore, RecordStore, Store, TimerNames};
 use crate::interface::workload;
-use crate::values::corrections::Correction;
 use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
@@ -80,16 +79,10 @@ impl<P: Protocol> Context<'_, P> {
         self.call.common.is_voter(self.call.instance)
     }
 
-    /// Returns the edition of this run, and the settings of [`Protocol::EXTRA_KEYS`].
+    /// Returns the settings of [`Protocol::EXTRA_KEYS`].
     #[inline]
     pub fn extras(&self) -> &Extras {
         self.call.common.extras
-    }
-
-    /// Returns whether this run has a repair that changes what the protocol does.
-    #[inline]
-    pub fn has(&self, correction: Correction) -> bool {
-        self.call.common.corrections.has(correction)
     }
 
     /// Returns the node of the cluster that is nearest to a client on the network.
@@ -108,10 +101,7 @@ impl<P: Protocol> Context<'_, P> {
             let own = first(nodes);
             regions.values().filter(|other| first(other) < own).count()
         };
-        let region = match self.has(Correction::EvenClients) {
-            true => regions.values().find(|nodes| rank(nodes) == turn),
-            false => regions.values().nth(turn),
-        };
+        let region = regions.values().find(|nodes| rank(nodes) == turn);
         workload::nearest(region, count, cluster, client)
     }
 
@@ -330,9 +320,7 @@ impl<P: Protocol> Context<'_, P> {
     /// a command that a majority has on its disks, or a proposal that counts only with the votes of others.
     #[inline]
     pub fn wait_for(&mut self, mark: DiskMark) {
-        if self.has(Correction::AsPublished) {
-            self.call.needed = mark;
-        }
+        self.call.needed = mark;
     }
 
     /// Replaces all records on the disk by one, atomically, and returns its mark.

@@ -109,7 +109,7 @@ impl Clients {
     /// Whether a client that left had waited for so long before.
     pub(super) fn has_waited(&self, operation: &Operation, patience: Duration) -> bool {
         let waited = operation.ended.map_or(Duration::ZERO, |at| at.since(operation.started));
-        self.counts_left && waited >= patience
+        waited >= patience
     }
 
     /// From when to when clients make requests, up to `end`; `None` if they make so many and no more.

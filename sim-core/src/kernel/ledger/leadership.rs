@@ -22,8 +22,6 @@ pub(super) struct Leadership {
     led_since: Option<Time>,
     /// When somebody first knew of a quorum behind it.
     pub(super) first_quorum: Option<Time>,
-    /// Whether an elected leader has one, without a word about it.
-    pub(super) elects: bool,
     /// Whether a leader that restarts fills its own vacancy, without a new term.
     pub(super) resumes: bool,
     /// When the first leader was lost, and its term.
@@ -47,11 +45,6 @@ pub(super) struct Leadership {
 }
 
 impl Leadership {
-    /// Nobody leads yet; see [`elects`](Self::elects).
-    pub(super) fn new(elects: bool) -> Self {
-        Self { elects, ..Self::default() }
-    }
-
     /// The node that leads the highest term.
     pub(super) fn leader(&self) -> Option<NodeId> {
         let leading = self
@@ -85,7 +78,8 @@ impl Leadership {
             self.leading.resize(node.index() + 1, None);
         }
         self.leading[node.index()] = Some(term);
-        if self.elects && self.elections > 0 {
+        // An elected leader has a quorum, also if its protocol does not announce that.
+        if self.elections > 0 {
             self.first_quorum.get_or_insert(now);
         }
         let succeeds = |old: u64| term > old || self.resumes && term == old;

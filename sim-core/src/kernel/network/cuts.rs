@@ -190,12 +190,7 @@ impl Network {
         self.stopped_by(from, to).filter(|_| self.in_flight == InFlight::Lost)
     }
 
-    /// Among `nodes`, the largest set in which everybody hears everybody.
-    pub(crate) fn connected_core(&self, nodes: &NodeSet) -> NodeSet {
-        self.largest_group(nodes, &|_| true, &[])
-    }
-
-    /// The same, if only these strikes' cuts count, and some others.
+    /// Among `nodes`, the largest set in which everybody hears everybody, if these strikes' cuts count, and some others.
     ///
     /// Nodes that stand alike to every cut form a class. A core is built greedily from each class
     /// in turn, the largest first; with partitions alone that is exact.
@@ -254,12 +249,12 @@ mod tests {
         let all: NodeSet = (0..5).map(NodeId).collect();
         network.cut(Cut { strike: 0, parts: Parts::groups(vec![0, 0, 1, 1, 1]) });
         assert_eq!(
-            network.connected_core(&all),
+            network.largest_group(&all, &|_| true, &[]),
             [NodeId(2), NodeId(3), NodeId(4)].into_iter().collect()
         );
         let mute = Parts::OneWay([NodeId(4)].into_iter().collect(), all.clone());
         network.cut(Cut { strike: 1, parts: mute });
-        assert_eq!(network.connected_core(&all).len(), 2);
+        assert_eq!(network.largest_group(&all, &|_| true, &[]).len(), 2);
         assert!(network.stopped_by(NodeId(4), NodeId(2)) == Some(1));
         assert!(network.stopped_by(NodeId(2), NodeId(4)).is_none());
         assert!(network.mend(0) && !network.mend(0));
@@ -271,6 +266,6 @@ mod tests {
         let reach = [&[0, 1][..], &[0, 1, 2, 3], &[1, 2, 3], &[1, 2, 3, 4], &[3, 4]];
         let mut network = network(&NetworkSpec::default(), 5);
         network.cut(Cut { strike: 0, parts: Parts::Reach(reach.map(set).into()) });
-        assert_eq!(network.connected_core(&set(&[0, 1, 2, 3, 4])), set(&[1, 2, 3]));
+        assert_eq!(network.largest_group(&set(&[0, 1, 2, 3, 4]), &|_| true, &[]), set(&[1, 2, 3]));
     }
 }

@@ -10,9 +10,7 @@ use crate::values::time::{Duration, Time};
 pub(super) struct Deadlines {
     /// The time before this is start-up.
     first: Time,
-    /// Whether late answers to the last requests end a period.
-    ends_with_late_answers: bool,
-    /// Whether refusals do too.
+    /// Whether refusals end a period, as late answers to the last requests do.
     ends_with_refusals: bool,
     served: u128,
     due: u128,
@@ -34,7 +32,6 @@ impl Deadlines {
     pub(super) const fn new(first: Time, clients: &Clients) -> Self {
         Self {
             first,
-            ends_with_late_answers: clients.late_ends_outage,
             ends_with_refusals: clients.are_agents,
             served: 0,
             due: 0,
@@ -54,7 +51,7 @@ impl Deadlines {
         if !is_served && self.last_served != Some(asked) {
             let is_answer =
                 if request.is_refused { self.ends_with_refusals } else { fate != Fate::Failed };
-            let answered = over.filter(|_| is_answer && self.ends_with_late_answers);
+            let answered = over.filter(|_| is_answer);
             let missed =
                 self.missed.get_or_insert(Missed { since: asked.max(self.first), answered });
             missed.answered = missed.answered.zip(answered).map(|(one, other)| one.max(other));

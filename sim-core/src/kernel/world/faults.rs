@@ -12,8 +12,6 @@ use crate::kernel::nemesis::{ClusterState, DrawId, FaultOccurrence, Nemesis};
 use crate::kernel::network::LinkRule;
 use crate::kernel::node::DelayedCrash;
 use crate::results::trace::StepKind;
-use crate::values::corrections::Correction;
-use crate::values::edition::Edition;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 use crate::values::rng::Random as _;
 use crate::values::time::{Duration, Time};
@@ -50,7 +48,7 @@ impl World<'_> {
         // What a file names takes place; profiles keep to what the protocol tolerates.
         let is_excess_of_profile = self.setup.faults.iter().any(|spec| spec.tolerated);
         let is_free = !spec.tolerated && (self.setup.excess == 0 || is_excess_of_profile);
-        if is_free && self.setup.budget.is_none() && self.setup.has(Correction::NamedTargets) {
+        if is_free && self.setup.budget.is_none() {
             return u32::MAX;
         }
         let survived = match fault {
@@ -103,10 +101,10 @@ impl World<'_> {
     pub(super) fn strike(&mut self, strike: FaultOccurrence) {
         let spec = self.nemesis.spec(strike);
         // At GST the schedule ends, but for what was declared permanent. Clients may leave at any time.
-        let is_of_clients = self.has_span && matches!(spec.fault, Fault::ClientCrash { .. });
+        let is_of_clients = matches!(spec.fault, Fault::ClientCrash { .. });
         if self.gst.is_some() && !spec.permanent && !is_of_clients {
             // People are told of a fault that changes nothing.
-            if self.has_span && self.setup.gst == Gst::Auto && self.is_idle(&spec.fault) {
+            if self.setup.gst == Gst::Auto && self.is_idle(&spec.fault) {
                 let active = self.nemesis.struck(strike, self.now, None);
                 let idle = &mut self.nemesis.active_faults[active];
                 (idle.over, idle.record.ended) = (true, Some(self.now));
@@ -181,7 +179,7 @@ impl World<'_> {
                     Nemesis::resolve(&target.clone().into(), &view, &NodeSet::EMPTY, &mut draw)
                 };
                 let overlaps = fault.node_on_both_sides(&mut nodes).is_some();
-                self.has_overlap |= overlaps && self.is_at_least(Edition::V4);
+                self.has_overlap |= overlaps;
                 self.partition(active, groups);
             }
             Fault::Reshape { shape, first } => {
@@ -470,10 +468,7 @@ impl World<'_> {
         if !self.starting.is_empty() || self.resuming().next().is_some() {
             return;
         }
-        let is_over = match self.has_span {
-            true => self.nemesis.is_over_but_for(|fault| self.is_idle(fault)),
-            false => self.nemesis.is_over(),
-        };
+        let is_over = self.nemesis.is_over_but_for(|fault| self.is_idle(fault));
         if is_over && !self.waits_for_flows() {
             self.reach_gst();
         }

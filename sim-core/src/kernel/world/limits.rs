@@ -1,7 +1,6 @@
 //! The limits of a run, and its reports to a probe.
 
 use super::World;
-use crate::values::edition::Edition;
 
 /// The most events between two reports to a probe.
 const CHECK_EVERY: usize = 256;
@@ -52,7 +51,7 @@ impl World<'_> {
         }
         // Messages that wait for a sync are not in the queue yet.
         let stored = self.protocol.messages().most_stored();
-        if stored / STORED_PER_QUEUED > self.queue_allowed && self.is_at_least(Edition::V4) {
+        if stored / STORED_PER_QUEUED > self.queue_allowed {
             return Some("memory");
         }
         // One event may send a message to every node.

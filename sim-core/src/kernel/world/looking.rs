@@ -14,7 +14,6 @@ use crate::kernel::ledger::{self, Books};
 use crate::kernel::usage::Usage;
 use crate::results::outcome::{Measure, Metric, ViolationEvent};
 use crate::results::places::place_metrics;
-use crate::values::edition::Edition;
 use crate::values::id::NodeSet;
 use crate::values::id::{ClientId, NodeId, OpId};
 use crate::values::time::{Duration, Time};
@@ -152,15 +151,13 @@ impl World<'_> {
         let end = self.moment_of_look();
         self.ledger.counts.in_flight = self.in_flight();
         self.ledger.counts.authenticators = self.protocol.messages().authenticators();
-        if self.is_at_least(Edition::V4) {
-            let totals = Totals {
-                messages_per_node: self.ledger.counts.messages as f64 / f64::from(self.setup.nodes),
-                start: self.clients.start(),
-            };
-            if let Some(calls) = self.protocol.application().record_totals(&totals) {
-                let tokens = self.ledger.counts.tokens.get_or_insert(0);
-                *tokens = tokens.saturating_add(calls);
-            }
+        let totals = Totals {
+            messages_per_node: self.ledger.counts.messages as f64 / f64::from(self.setup.nodes),
+            start: self.clients.start(),
+        };
+        if let Some(calls) = self.protocol.application().record_totals(&totals) {
+            let tokens = self.ledger.counts.tokens.get_or_insert(0);
+            *tokens = tokens.saturating_add(calls);
         }
         let calls = self.clients.calls.as_ref();
         if let Some(spent) = calls.and_then(|calls| calls.tokens) {
@@ -212,10 +209,7 @@ impl World<'_> {
     /// requests of theirs are open.
     pub(super) fn leave_out_gone(&mut self, end: &End) -> (NodeSet, bool) {
         let is_gone = |node: &NodeId| !self.up.contains(*node) && !end.core.contains(*node);
-        let mut gone = NodeSet::EMPTY;
-        if self.is_at_least(Edition::V4) {
-            gone.extend(end.cluster.nodes().filter(is_gone));
-        }
+        let gone: NodeSet = end.cluster.nodes().filter(is_gone).collect();
         let has_open = self.clients.leave_out(&gone);
         (gone, has_open)
     }

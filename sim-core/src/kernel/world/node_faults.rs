@@ -11,7 +11,6 @@ use crate::interface::erased::{Input, MessageId};
 use crate::kernel::nemesis::DrawId;
 use crate::kernel::usage::Resource;
 use crate::values::clock::{Clock, Sway};
-use crate::values::edition::Edition;
 use crate::values::id::{Incarnation, InstanceId, NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
 
@@ -221,7 +220,7 @@ impl World<'_> {
     /// Holds these nodes still.
     pub(super) fn pause(&mut self, active: usize, nodes: NodeSet) {
         for node in nodes.iter() {
-            if self.is_at_least(Edition::V4) && self.ledger.leader() == Some(node) {
+            if self.ledger.leader() == Some(node) {
                 self.ledger.lose_leader(self.now, node);
             }
             self.nodes[node.index()].node_faults().pauses += 1;
@@ -379,7 +378,7 @@ impl World<'_> {
             match fault {
                 Fault::Pause { .. } => {
                     self.nodes[node.index()].node_faults().pauses -= 1;
-                    if self.is_at_least(Edition::V4) && self.ledger.leader() == Some(node) {
+                    if self.ledger.leader() == Some(node) {
                         self.ledger.regain_leader();
                     }
                     self.review_leader();

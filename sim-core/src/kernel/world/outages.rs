@@ -9,7 +9,6 @@ use crate::interface::protocol::Assumptions;
 use crate::kernel::nemesis::{DrawId, Nemesis};
 use crate::kernel::node::Output;
 use crate::results::trace::{StepKind, UNSYNCED};
-use crate::values::edition::Edition;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 use crate::values::rng::Random as _;
 use crate::values::time::DurationRange;
@@ -36,8 +35,7 @@ impl World<'_> {
 
     /// Clients with connections can tell a restart from a crash, so their servers are stopped too.
     fn deploys_gracefully(&self) -> bool {
-        (self.facts.deploys_gracefully || self.facts.clients_keep_connections)
-            && self.is_at_least(Edition::V4)
+        self.facts.deploys_gracefully || self.facts.clients_keep_connections
     }
 
     /// Nodes go down.
@@ -54,7 +52,7 @@ impl World<'_> {
                 assert!(self.actions.is_empty(), "a machine that is wiped has no effects");
             }
             self.end_process(instance);
-            let formats = self.facts.detects_disk_loss && self.is_at_least(Edition::V4);
+            let formats = self.facts.detects_disk_loss;
             let node = &mut self.nodes[instance.index()];
             let is_format = formats && node.incarnation == 0 && node.disk.prefix() == 0;
             let keeps = if is_format { Some(CrashKeeps::Everything) } else { keeps };
@@ -63,7 +61,7 @@ impl World<'_> {
             let (written, is_torn) = (node.disk.written(), node.disk.tears(&self.disks, keeps));
             let lied_about = node.disk.crash(&self.disks, keeps, bits);
             let unsynced = written.0 - node.disk.written().0 - lied_about;
-            if (is_torn || unsynced > 0) && self.is_at_least(Edition::V4) {
+            if is_torn || unsynced > 0 {
                 let is_left = is_torn && !self.disks.drops_torn;
                 self.step(StepKind::Lose, Some(instance), || {
                     let count = unsynced + u64::from(is_left);
@@ -176,9 +174,8 @@ impl World<'_> {
     /// The last records of a disk are gone. Unless that were all, its node cannot tell.
     fn count_lost_records(&mut self, node: NodeId) {
         self.count_forgetful(node);
-        self.has_undetected_loss |= self.facts.detects_disk_loss
-            && self.is_at_least(Edition::V4)
-            && self.nodes[node.index()].disk.prefix() > 0;
+        self.has_undetected_loss |=
+            self.facts.detects_disk_loss && self.nodes[node.index()].disk.prefix() > 0;
     }
 
     /// Records were lost that a lying disk had said to be durable.

@@ -2,7 +2,6 @@
 
 use super::World;
 use crate::interface::protocol::Premises;
-use crate::values::corrections::Correction;
 use crate::values::id::{NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
 
@@ -24,10 +23,7 @@ impl World<'_> {
     /// Keeps account of both assumptions. Between two changes, clocks are furthest apart at either end.
     pub(super) fn watch_premises(&mut self) {
         let Premises { clock_offset, asked_within, .. } = self.facts.premises;
-        if (clock_offset.is_none() && asked_within.is_none())
-            || self.safety_exceeded
-            || !self.setup.has(Correction::AsPublished)
-        {
+        if (clock_offset.is_none() && asked_within.is_none()) || self.safety_exceeded {
             return;
         }
         let apart = || clock_offset.is_some_and(|most| self.clocks_apart() > most);
@@ -38,7 +34,7 @@ impl World<'_> {
 
     /// How many correct nodes have no request, though liveness assumes that each has one.
     pub(super) fn without_request(&self, correct: &NodeSet) -> u32 {
-        match self.facts.premises.all_asked && self.setup.has(Correction::AsPublished) {
+        match self.facts.premises.all_asked {
             true => correct.iter().filter(|node| !self.asked.contains(*node)).count() as u32,
             false => 0,
         }
@@ -48,7 +44,7 @@ impl World<'_> {
     pub(super) fn has_lost(&self) -> bool {
         let counts = &self.ledger.counts;
         let lost = counts.lost + counts.cut + counts.overflowed + counts.rejected + counts.crashes;
-        self.facts.premises.reliable && lost > 0 && self.setup.has(Correction::AsPublished)
+        self.facts.premises.reliable && lost > 0
     }
 
     /// Whether the wall clocks are now further apart than liveness assumes.

@@ -58,7 +58,7 @@ impl World<'_> {
             self.later(next, Occurrence::Due { client });
         }
         self.note_request(op);
-        if self.has_span && self.facts.span == Span::Requests {
+        if self.facts.span == Span::Requests {
             let ends = self.clients.load_ends_with(self.now).unwrap_or(Time::NEVER);
             self.measured_until = self.measured_until.min(ends);
         }

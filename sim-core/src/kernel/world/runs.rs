@@ -16,7 +16,7 @@ use crate::values::extras::Extras;
 use crate::values::id::NodeSet;
 use crate::values::time::{Duration, Time};
 
-/// An experiment with its edition and additional settings.
+/// An experiment with its additional settings.
 pub(crate) type Runnable<'a> = (&'a dyn ErasedExperiment, &'a Extras);
 
 /// Hands the world of a seed to `run`. If that returns the corrupt nodes, the run is reported.

@@ -132,4 +132,4 @@ fn an_attempt_is_forwarded_as_often_as_there_are_nodes() {
     }
 }
 
-static LATEST: crate::extras::Extras = crate::extras::Extras::LATEST;
+static LATEST: crate::extras::Extras = crate::extras::Extras::NONE;

@@ -16,8 +16,7 @@ use crate::results::outcome::{
 };
 use crate::results::trace::StepKind;
 use crate::values::digest::Digest;
-use crate::values::edition::Edition;
-use crate::values::id::{NodeId, NodeSet};
+use crate::values::id::NodeSet;
 use crate::values::time::{Duration, Time};
 
 /// The name under which problems promise that requests are answered.
@@ -59,26 +58,16 @@ pub(super) struct Ending {
 }
 
 impl World<'_> {
-    /// The nodes of the electorate that are correct, up, and all connected with each other now.
-    pub(super) fn core(&self) -> NodeSet {
-        let cluster = self.setup.cluster();
-        let is_removed = |node: &NodeId| self.removed().any(|removed| removed == *node);
-        let able = self.up.iter().filter(|node| !self.corrupt.contains(*node));
-        let able = able.filter(|node| !is_removed(node));
-        self.network.connected_core(&able.filter(|node| cluster.contains(*node)).collect())
-    }
-
     pub(super) fn assumptions_hold(&self, class: Class, sound: &NodeSet) -> bool {
         let liveness = self.contract.liveness;
         match class {
             _ if self.is_beyond_premises() => false,
             Class::Safety => !self.safety_exceeded,
-            Class::Liveness if sound.is_empty() && self.is_at_least(Edition::V4) => false,
+            Class::Liveness if sound.is_empty() => false,
             Class::Liveness if self.do_messages_expire() => false,
             Class::Liveness => {
                 // A node that lost its disk may need all the others to recover.
-                let is_bounded =
-                    liveness.forgetful < self.setup.nodes && self.is_at_least(Edition::V4);
+                let is_bounded = liveness.forgetful < self.setup.nodes;
                 let blank =
                     self.forgetful.iter().filter(|node| is_bounded && sound.contains(*node));
                 let faulty = self.setup.nodes - sound.len()
@@ -99,7 +88,7 @@ impl World<'_> {
     /// The groups that lack their quorum; `None` if the number in the contract tells that.
     fn shortfalls(&self, sound: &NodeSet) -> Option<Vec<Shortfall>> {
         let groups = self.quorum_groups(sound);
-        (!groups.is_empty() && self.is_at_least(Edition::V4)).then(|| {
+        (!groups.is_empty()).then(|| {
             let own = groups.into_iter().filter_map(|group| group.shortfall(sound));
             self.shortfall_of_voters(sound).into_iter().chain(own).collect()
         })
@@ -242,10 +231,8 @@ impl World<'_> {
         let mut ending_books = ending.books;
         let breaches = self.breaches.clone();
         let mut told: Vec<_> = breaches.iter().collect();
-        if self.is_at_least(Edition::V4) {
-            // The story of a trace leads to its first violation step.
-            told.sort_by_key(|breach| breach.property != reason);
-        }
+        // The story of a trace leads to its first violation step.
+        told.sort_by_key(|breach| breach.property != reason);
         for breach in told {
             self.step(StepKind::Violation, None, || {
                 format!("{}: {}", breach.property, breach.witness)
@@ -270,15 +257,13 @@ impl World<'_> {
         let (timeline, marks, has_leader) = match ending_books {
             Some(ended) => {
                 metrics = metrics.with_operations_of(&ended.metrics, ended.answered);
-                if self.is_at_least(Edition::V4) {
-                    metrics.crashes_count = ended.metrics.crashes_count;
-                }
+                metrics.crashes_count = ended.metrics.crashes_count;
                 (ended.timeline, ended.marks, ended.has_leader)
             }
             None => (timeline, marks, has_leader),
         };
         ending.service.enter(&mut metrics);
-        if is_cut && self.has_span {
+        if is_cut {
             metrics = metrics.cut();
             for (metric, measure) in &mut gauges {
                 *measure = measure.cut(metric);
@@ -361,7 +346,7 @@ impl World<'_> {
         };
         let broken = || self.breaches.iter().filter(|breach| is_promised(breach.property));
         // A panic after a violation follows from it.
-        let is_later = broken().next().is_some() && self.is_at_least(Edition::V4);
+        let is_later = broken().next().is_some();
         if let Some(message) = panicked.filter(|_| !is_later) {
             return (Verdict::Panicked, message);
         }

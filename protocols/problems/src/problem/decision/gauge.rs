@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use sim_core::checker::End;
-use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading, Totals};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{NodeId, NodeSet};
@@ -175,7 +174,6 @@ pub(super) struct Worth {
     case: Case,
     /// How many options have a stated worth: all or none.
     valued: u8,
-    edition: Edition,
     panel: Panel,
     /// By node: the rounds after the first for which it called its model.
     rounds: SortedMap<NodeId, BTreeSet<u64>>,
@@ -188,20 +186,11 @@ pub(super) struct Worth {
 
 impl Worth {
     /// The gauge of a load that was drawn. Without a case it measures only what was decided.
-    pub(super) fn of(load: &Load, edition: Edition, panel: Panel) -> Self {
+    pub(super) fn of(load: &Load, panel: Panel) -> Self {
         let valued = if load.worth.is_empty() || load.case.is_none() { 0 } else { load.count() };
         let case = load.case.clone().unwrap_or(Case { truth: None, agents: Vec::new() });
         let (rounds, start) = (SortedMap::new(), Time::ZERO);
-        Self {
-            case,
-            valued,
-            edition,
-            panel,
-            rounds,
-            start,
-            corrupt: NodeSet::EMPTY,
-            decided: Vec::new(),
-        }
+        Self { case, valued, panel, rounds, start, corrupt: NodeSet::EMPTY, decided: Vec::new() }
     }
 
     /// The number of the option that was decided, or that holds by default.
@@ -278,7 +267,7 @@ impl Worth {
         (paid, failed)
     }
 
-    /// The metrics that came with the fourth edition, from the decided option on.
+    /// The metrics from the decided option on.
     fn of_outcome(&self) -> [Option<f64>; 10] {
         let share = |hit: bool| if hit { 1.0 } else { 0.0 };
         let (first, (paid, failed)) = (self.decision_time(), self.attempts());
@@ -386,8 +375,7 @@ impl Worth {
         let thought = self.case.agents.iter().map(Agent::opinion);
         let right_opinions = thought.filter(|favourite| *favourite == truth).count() as f64;
         let beats_all = |one: &Choice| all().all(|other| other == *one || self.beats(*one, other));
-        let condorcet_winner =
-            if self.edition >= Edition::V4 { all().find(beats_all) } else { None };
+        let condorcet_winner = all().find(beats_all);
         // A split is neither right nor wrong, whichever agent was the first to decide.
         let common = self.outcome().filter(|_| self.decisions().all(|it| Some(it) == decided));
         vec![
@@ -397,7 +385,7 @@ impl Worth {
             measure(truth.map(|_| right_opinions / self.case.agents.len() as f64)),
             of_decided(&|decided| {
                 let most = all().map(|option| self.supporters(option)).max()?;
-                let is_majority = 2 * most > self.sincere().count() || self.edition < Edition::V4;
+                let is_majority = 2 * most > self.sincere().count();
                 Some(share(is_majority && self.supporters(decided) < most))
             }),
             of_decided(&|decided| (count > 0.0).then(|| self.supporters(decided) as f64 / count)),
@@ -443,8 +431,7 @@ impl Gauge<Propose, Conclusion> for Worth {
         let mut measures = if self.case.agents.is_empty() { Vec::new() } else { self.measures() };
         let outcome = self.of_outcome();
         measures.resize(ALL.len() - outcome.len(), Measure::None);
-        measures
-            .extend(outcome.map(|value| measure(value.filter(|_| self.edition >= Edition::V4))));
+        measures.extend(outcome.map(measure));
         Reading { measures, points: self.points() }
     }
 }
@@ -479,7 +466,6 @@ mod tests {
         let mut gauge = Worth {
             case: case(),
             valued,
-            edition: Edition::LATEST,
             panel: Panel { truth: case().truth.map(|it| it.index() as u32), ..Panel::default() },
             rounds: SortedMap::new(),
             start: Time::ZERO,

@@ -1,7 +1,6 @@
 //! The convergence time of a directory.
 
 use sim_core::checker::End;
-use sim_core::edition::Edition;
 use sim_core::gauge::{Gauge, Measure, Metric, Reading};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{NodeId, NodeSet};
@@ -42,7 +41,7 @@ pub(super) struct Versions {
 
 impl Versions {
     pub(super) fn new() -> Self {
-        Self { shown: SortedMap::new(), last_write: None, crashes: Crashes::new(Edition::LATEST) }
+        Self { shown: SortedMap::new(), last_write: None, crashes: Crashes::default() }
     }
 
     /// When the last of these nodes caught up; `None` if one has not.

@@ -10,7 +10,6 @@ use std::cmp::Reverse;
 
 use sim_core::checker::End;
 use sim_core::digest::Digest;
-use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading, Traffic};
 use sim_core::history::Event;
 use sim_core::id::{Cluster, NodeId, NodeSet};
@@ -136,20 +135,20 @@ pub(super) struct Replicas {
     pasts: Vec<(VersionVector, Time)>,
     /// The writes of a register with their timestamps, and what their replicas had seen.
     writes: Vec<(u64, Dot, VersionVector)>,
-    /// Whether the latest write wins; `None` under editions that do not count the others.
-    latest_wins: Option<bool>,
+    /// Whether the latest write wins.
+    latest_wins: bool,
     lag: Lag,
     /// `None` unless agents work in steps.
     pub(super) steps: Option<Followed>,
 }
 
 impl Replicas {
-    pub(super) fn new(cluster: Cluster, edition: Edition) -> Self {
+    pub(super) fn new(cluster: Cluster) -> Self {
         Self {
-            crashes: Crashes::new(edition),
+            crashes: Crashes::default(),
             writes: Vec::new(),
             lag: Lag::new(cluster),
-            latest_wins: (edition >= Edition::V4).then_some(false),
+            latest_wins: false,
             pasts: vec![(VersionVector::EMPTY, Time::ZERO); cluster.n as usize],
             states: cluster.nodes().map(|node| (node, State::default())).collect(),
             sharers: SortedMap::from([(0, cluster.n)]),
@@ -297,7 +296,7 @@ impl Gauge<Request, Indication> for Replicas {
             }
             self.made(updated.dot, entry.at);
         } else if let Some((seen, value)) = view(entry) {
-            self.latest_wins = self.latest_wins.map(|_| matches!(value, Value::Latest(_)));
+            self.latest_wins = matches!(value, Value::Latest(_));
             self.show(entry.node, State::of(seen, value), entry.at);
         } else {
             match entry.event {
@@ -323,7 +322,7 @@ impl Gauge<Request, Indication> for Replicas {
         let gone = self.crashes.permanent(end);
         let left = (!gone.is_empty()).then(|| self.without(&gone));
         let lost = left.map(|(_, lost)| lost);
-        let discarded = (self.latest_wins == Some(true)).then(|| self.discarded());
+        let discarded = self.latest_wins.then(|| self.discarded());
         let staying = self.states.keys().filter(|node| !gone.contains(**node));
         let staying: Vec<_> = staying.map(|node| (*node, &self.pasts[node.index()].0)).collect();
         let mut measures = vec![
@@ -387,7 +386,7 @@ mod tests {
     }
 
     fn read(history: Vec<Vec<Entry>>, end: u64, gst: Option<u64>) -> Reading {
-        let mut replicas = Replicas::new(CLUSTER, Edition::LATEST);
+        let mut replicas = Replicas::new(CLUSTER);
         history.iter().flatten().for_each(|entry| replicas.observe(entry));
         replicas.record_traffic(Traffic { bytes: 600, redundant: 150 });
         replicas.conclude(&End {

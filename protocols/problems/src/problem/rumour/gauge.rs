@@ -5,7 +5,6 @@
 //! do ("Epidemic Broadcast Trees", SRDS 2007).
 
 use sim_core::checker::End;
-use sim_core::edition::Edition;
 use sim_core::gauge::{Curve, CurvePoint, Gauge, Measure, Metric, Reading, Totals};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
@@ -284,9 +283,9 @@ pub(super) struct Epidemic {
 }
 
 impl Epidemic {
-    pub(super) fn new(cluster: Cluster, edition: Edition) -> Self {
+    pub(super) fn new(cluster: Cluster) -> Self {
         let among_all = Course { n: cluster.n.into(), ..Course::default() };
-        Self { n: cluster.n, among_all, crashes: Crashes::new(edition), ..Self::default() }
+        Self { n: cluster.n, among_all, crashes: Crashes::default(), ..Self::default() }
     }
 
     /// The first rumour, once it was told.
@@ -471,7 +470,7 @@ mod tests {
             tells(2),
             learns(0, 2, 0),
         ];
-        let mut gauge = Epidemic::new(Cluster { n: 5 }, Edition::LATEST);
+        let mut gauge = Epidemic::new(Cluster { n: 5 });
         for (at, (node, incarnation, event)) in (0..).map(second).zip(history) {
             gauge.observe(&Entry { at, node: NodeId(node), incarnation, event });
         }

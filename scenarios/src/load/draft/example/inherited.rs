@@ -8,8 +8,8 @@ use super::has_own;
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::spoken_range;
 use crate::base::values::{plain, text};
-use crate::load::defaults::schemas;
 use crate::load::derived::Assumed;
+use crate::load::own_keys::schemas;
 
 /// The tables whose keys are settings of the system.
 const SECTIONS: [&str; 6] =

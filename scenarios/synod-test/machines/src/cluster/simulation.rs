@@ -12,7 +12,6 @@ use schemars::JsonSchema as _;
 use serde_json::{Value as Json, json};
 use sim_core::digest::Digest;
 use sim_core::durability::NO_LOST_WRITE;
-use sim_core::edition::Edition;
 use sim_core::fault::When;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::NodeId;
@@ -539,14 +538,6 @@ impl Simulation for Machines {
 
     fn setup(&self) -> &Setup {
         self.inner.setup()
-    }
-
-    fn edition(&self) -> Edition {
-        self.inner.edition()
-    }
-
-    fn set_edition(&mut self, edition: Edition) {
-        self.inner.set_edition(edition);
     }
 
     fn columns(&self) -> &'static [Column] {

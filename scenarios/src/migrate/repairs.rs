@@ -1,38 +1,20 @@
-//! The passes that open files of earlier releases: two kinds that 0.1.5 wrote and could not read, and runs of Sentinel.
+//! Files that earlier releases wrote wrongly: examples of votes by 0.1.5, and runs of Sentinel by 0.1.7.
 
-use serde_json::json;
 use sim_core::settings::{Settings, Value};
 use sim_core::time::Duration;
 
-use super::example::{EXAMPLE, OPTIONS, TEMPLATE};
-use super::file::{Context, extended};
-use super::{Draft, Step, point};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{merge, read_at, take, take_at, text_of};
 use crate::base::key;
 use crate::base::values::plain;
-use crate::load::defaults::Change;
+use crate::load::draft::example::{EXAMPLE, OPTIONS, TEMPLATE};
+use crate::load::draft::file::{Context, extended};
+use crate::load::draft::{Draft, Step, point};
 use crate::load::identity::RESOLVED_FROM_PATH;
-
-/// What `fuzz` and `shrink` kept of a named team has neither the team nor its size, which only the header gives.
-pub(super) fn restore_size_of_kept_case(draft: &mut Draft<Context<'_>>) -> Step {
-    let lacks_size = ["team", "extends"].iter().all(|key| draft.root.get(key).is_none());
-    if let Some(nodes) = nodes_of_header(&draft.context.header).filter(|_| lacks_size) {
-        draft.set_default("protocol.nodes", &json!(nodes));
-    }
-    Ok(())
-}
-
-fn nodes_of_header(text: &str) -> Option<u32> {
-    let mut lines = text.lines().skip_while(|line| !line.starts_with("# Shrunk from "));
-    lines.next().filter(|origin| origin.contains(" (synod 0.1.5"))?;
-    let case = lines.next()?.strip_prefix("# Minimal reproduction: ")?;
-    case.split_once(" node")?.0.parse().ok()
-}
 
 /// The resolved scenario of a vote under `example = false` has the example's values before they were fitted, and does
 /// not say which these are. They become the example's again.
-pub(super) fn reopen_stored_example(draft: &mut Draft<Context<'_>>) -> Step {
+pub(crate) fn reopen_stored_example(draft: &mut Draft<Context<'_>>) -> Step {
     let Draft { root, context: Context { found, sources, chain, find, .. }, .. } = draft;
     let is_dropped = root.get(EXAMPLE).is_some_and(|it| it.value == Value::Bool(false));
     let Some(options) = root.at(OPTIONS).filter(|_| is_dropped && root.get("extends").is_none())
@@ -74,7 +56,7 @@ fn remove_equal(table: &mut Settings, other: &Settings) {
 
 /// The preset of Sentinel in 0.1.7 had a fixed time in place of the election. The Sentinels now hold that election, so
 /// a run or a saved case that lists the time would pay for it twice.
-pub(super) fn drop_time_of_election(draft: &mut Draft<point::Context>) -> Step {
+pub(crate) fn drop_time_of_election(draft: &mut Draft<point::Context>) -> Step {
     const ELECTION: Duration = Duration::from_millis(1_230);
 
     let root = &draft.root;
@@ -82,7 +64,7 @@ pub(super) fn drop_time_of_election(draft: &mut Draft<point::Context>) -> Step {
         && read_at(root, key::PROMOTION.path) == Some(ELECTION);
     // A saved case need not name its preset, but it has fixed defaults.
     let lists_preset =
-        root.at(RESOLVED_FROM_PATH).is_some() || !draft.context.defaults.has(Change::Derives);
+        root.at(RESOLVED_FROM_PATH).is_some() || super::earlier_defaults(root).is_some();
     // Every later preset has this key, so beside it the time is the user's own.
     let is_of_later_preset =
         ["protocol.like", "protocol.full_copy_delay"].iter().any(|path| root.at(path).is_some());
@@ -95,25 +77,4 @@ pub(super) fn drop_time_of_election(draft: &mut Draft<point::Context>) -> Step {
         ));
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use proptest::prelude::*;
-
-    use super::*;
-
-    proptest! {
-        #![proptest_config(crate::formats::input::seeded())]
-
-        #[test]
-        fn only_the_header_of_one_version_gives_the_size(nodes in 1..5_000_u32, any in ".{0,20}") {
-            let header = |version| {
-                format!("# Shrunk from s, seed 1 (synod {version}).\r\n# Minimal reproduction: {nodes} nodes{any}")
-            };
-            prop_assert_eq!(nodes_of_header(&header("0.1.5")), Some(nodes));
-            prop_assert_eq!(nodes_of_header(&header("0.1.6")), None);
-            prop_assert_eq!(nodes_of_header(&any), None);
-        }
-    }
 }
