@@ -218,7 +218,8 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
     // All shards of a sweep make the same runs, so that they can be merged.
     let begun = args.share().and_then(|_| {
         let dirs = results::folders(&args.out, &results::folder_name(&plan));
-        dirs.into_iter().find(|dir| PlanFile::read(dir).is_ok_and(|it| it.is_migrated_form_of(&recipe)))
+        dirs.into_iter()
+            .find(|dir| PlanFile::read(dir).is_ok_and(|it| it.is_migrated_form_of(&recipe)))
     });
     if let Some(dir) = begun {
         terminal.note("  an earlier release began this sweep, so it continues with the settings that it had then");
