@@ -107,7 +107,7 @@ fn most_nodes(protocol: &str, setting: &str) -> u32 {
     let default = load("").unwrap_or_else(|error| panic!("{error}"));
     let simulation = &default.points[0].simulation;
     let (mut accepted, mut refused) =
-        (simulation.setup().cluster().n, simulation.most_nodes().min(MAX_NODES) + 1);
+        (simulation.setup().cluster().n, simulation.facts().most_nodes.min(MAX_NODES) + 1);
     while accepted + 1 < refused {
         let middle = accepted.midpoint(refused);
         match load(&format!("protocol.nodes = {middle}")) {

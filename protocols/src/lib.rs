@@ -124,7 +124,7 @@ pub static REGISTRY: &[Entry] = &[
     Entry::of::<replication::epaxos::Epaxos>(),
     Entry::of::<dissemination::gossip::Gossip>(),
     Entry::of::<membership::heartbeat::Heartbeat>(),
-    replication::hotstuff::ENTRY,
+    Entry::of::<replication::ordering::Ordered<replication::hotstuff::HotStuff>>(),
     Entry::of::<replication::ordering::Ordered<replication::jolteon::Jolteon>>(),
     Entry::of::<coordination::lease::Lease>(),
     Entry::of::<replication::ordering::Ordered<replication::minimmit::Minimmit>>(),

@@ -5,10 +5,9 @@
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use sim_core::call_failures::{CallFailures, CallId};
+use sim_core::call_failures::CallId;
 use sim_core::id::{Cluster, NodeId};
 use sim_core::message::{Forger, Lie};
-use sim_core::model_calls::ModelCalls;
 use sim_core::protocol::{Context, Protocol};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
@@ -56,14 +55,14 @@ pub(crate) fn think<P>(round: u32, ctx: &mut Context<'_, P>) -> bool
 where
     P: Protocol<Problem = Bargaining, Timer = Timer>,
 {
-    let calls: ModelCalls = ctx.extras().settings();
+    let calls = ctx.groups().calls.clone();
     let thinking = calls.thinking_of(ctx.me().index());
     let Some(thinking) = thinking.filter(|it| round > 0 && !it.span().max.is_zero()) else {
         return false;
     };
 
-    let call = CallId { seed: ctx.extras().seed(), agent: ctx.me().index(), number: round.into() };
-    let settings: CallFailures = ctx.extras().settings();
+    let call = CallId { seed: ctx.seed(), agent: ctx.me().index(), number: round.into() };
+    let settings = ctx.groups().failures.clone();
     let (failures, range) = settings.make(call, thinking, settings.attempts());
     if failures.is_given_up {
         // It has no offer to make, and so stays silent until its deadline.

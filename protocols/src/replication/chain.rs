@@ -1,4 +1,4 @@
-//! What HotStuff, Tendermint and Mysticeti share beside the [ordering layer](super::ordering), and the parts of that
+//! What Tendermint and Mysticeti share beside the [ordering layer](super::ordering), and the parts of that
 //! layer that appear in their types.
 
 use sim_core::id::{Cluster, NodeId};

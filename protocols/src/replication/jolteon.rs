@@ -304,6 +304,7 @@ impl OrderingProtocol for Jolteon {
     ];
     // A faulty leader costs two rounds: its own, and the one whose votes it should have collected.
     const PACING: Option<Pacing> = Some(Pacing::USUAL.with_relayed_votes().with_growth(2, 6));
+    type Settings = ();
     type Message = Message;
     type Timer = &'static str;
     type Record = Record;

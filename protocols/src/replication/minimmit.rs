@@ -385,6 +385,7 @@ impl OrderingProtocol for Minimmit {
         Mutant { id: "MM3", summary: "2f + 1 votes commit a block, not n − f", breaks: FORK },
     ];
     const PACING: Option<Pacing> = Some(Pacing::USUAL);
+    type Settings = ();
     type Message = Message;
     type Timer = &'static str;
     type Record = Record;

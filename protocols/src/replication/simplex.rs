@@ -340,6 +340,7 @@ impl OrderingProtocol for Simplex {
         Mutant { id: "X03", summary: "a notarized block is committed at once", breaks: FORK },
     ];
     const PACING: Option<Pacing> = Some(Pacing::USUAL);
+    type Settings = ();
     type Message = Message;
     type Timer = &'static str;
     type Record = Record;

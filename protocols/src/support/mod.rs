@@ -1,6 +1,5 @@
 //! Helpers that several protocols share.
 
-pub(crate) mod agenda;
 pub mod awaited;
 pub(crate) mod client_policy;
 pub(crate) mod config_errors;

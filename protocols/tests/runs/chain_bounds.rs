@@ -1,7 +1,7 @@
 //! The ordering protocols: what they cost when nothing goes wrong, and their bound of liars.
 
 use protocols::replication::chain::CERTIFICATE_UNIQUENESS;
-use protocols::replication::hotstuff::{Config as HotStuffs, HotStuff};
+use protocols::replication::hotstuff;
 use protocols::replication::jolteon::Jolteon;
 use protocols::replication::minimmit::Minimmit;
 use protocols::replication::mysticeti::Mysticeti;
@@ -15,6 +15,7 @@ use sim_core::id::NodeId;
 use sim_core::latency::Latency;
 use sim_core::outcome::{Measure, Verdict};
 use sim_core::protocol::Protocol;
+use sim_core::section::Both;
 use sim_core::setup::Setup;
 use sim_core::simulation::Simulation as _;
 use sim_core::target::{Target, Targets};
@@ -22,6 +23,8 @@ use sim_core::time::{Duration, DurationRange};
 use sim_core::workload::{Arrivals, Rate};
 
 use super::at_the_bound::{breaks, holds, value};
+
+type HotStuff = Ordered<hotstuff::HotStuff>;
 
 const REQUESTS: u32 = 50;
 
@@ -56,7 +59,8 @@ fn a_height_of_tendermint_costs_as_many_messages_as_published() {
 #[test]
 fn a_view_of_hotstuff_costs_as_many_messages_as_published() {
     for n in [4, 7, 10] {
-        let config = HotStuffs { leader_views: 1, ..HotStuffs::default() };
+        let mut config = <HotStuff as Protocol>::Config::default();
+        config.leader_views = Some(1);
         assert_eq!(messages::<HotStuff>(n, config), f64::from(4 * 2 * (n - 1)));
     }
 }
@@ -152,10 +156,10 @@ fn one_liar_more_divides_mysticeti_or_stops_it() {
     }
 }
 
-fn shared_mempool() -> ordering::Config {
+fn shared_mempool() -> Both<ordering::Config, ()> {
     let mut config = ordering::Config::default();
     (config.mempool, config.batch_delay) = (Mempool::Shared, Duration::ZERO);
-    config
+    Both { common: config, own: () }
 }
 
 /// Two certificates and the proposal that carries the second take 5 delays, where HotStuff takes 7. A shared mempool

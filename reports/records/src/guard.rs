@@ -5,6 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use sim_core::outcome::Outcome;
 use sim_core::simulation::Simulation;
+use sim_core::simulation::Watch;
 
 thread_local! {
     static RUNNING: Cell<bool> = const { Cell::new(false) };
@@ -22,7 +23,8 @@ pub fn guarded(simulation: &dyn Simulation, seed: u64) -> Outcome {
 
 /// The same, with the number of all its events.
 pub fn counted(simulation: &dyn Simulation, seed: u64) -> (Outcome, u64) {
-    shielded(|| simulation.run_counted(seed))
+    shielded(|| simulation.observe(seed, Watch::Work))
+        .map(|it| (it.outcome, it.events))
         .unwrap_or_else(|message| (Outcome::panicked(seed, message), 0))
 }
 

@@ -11,7 +11,6 @@ use protocols::problem::log::{Command, Log};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::checker::NoInvariants;
-use sim_core::extras::Extras;
 use sim_core::foreign::Foreign;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::protocol::{Context, Contract, Description, Protocol, Stored};
@@ -96,7 +95,7 @@ impl Protocol for Server {
         log::contract(cluster)
     }
 
-    fn describe(_: &Config, _: &Extras) -> Description<Self> {
+    fn describe(_: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
         description.premises.in_order = true;
         description

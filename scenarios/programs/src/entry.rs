@@ -9,19 +9,15 @@ use records::secrets::{self, Masking};
 use sim_core::coverage::CoverageMark;
 use sim_core::fault::Fault;
 use sim_core::gauge::{Measure, Metric};
-use sim_core::harm::{Figure, Harm};
 use sim_core::meaning::Column;
-use sim_core::milestone::Milestones;
 use sim_core::outcome::{FaultEvent, Judgement, Outcome, Verdict};
 use sim_core::problem::Problem as _;
-use sim_core::protocol::{Contract, Premises};
-use sim_core::report::Section;
+use sim_core::protocol::Contract;
 use sim_core::settings::{ConfigError, Settings, SettingsError};
 use sim_core::setup::Setup;
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::target::Target;
 use sim_core::time::Duration;
-use sim_core::trace::{StepSink, Struck, Trace};
 use sim_core::workload::Workload;
 
 use crate::config::{Clock, Config, Kind, Wire, digests};
@@ -36,6 +32,7 @@ use crate::sets::Set;
 use crate::tally::Tally;
 use crate::transactions::Transactions;
 use crate::{logs, numbers};
+use sim_core::simulation::{Facts, Observed, Watch};
 use sim_core::transactions::Isolation;
 
 /// An exchange with Python takes about so many times as long as an event of Raft.
@@ -182,12 +179,13 @@ impl Program {
         }
     }
 
-    fn around<T>(&self, run: impl FnOnce() -> (Outcome, T)) -> (Outcome, T) {
+    fn around(&self, run: impl FnOnce() -> Observed) -> Observed {
         self.begin();
-        let (mut outcome, more) = run();
+        let mut observed = run();
+        let outcome = &mut observed.outcome;
         let mut run = RUN.take();
-        self.amend(&mut outcome, &run);
-        secrets::mask_outcome(&mut outcome);
+        self.amend(outcome, &run);
+        secrets::mask_outcome(outcome);
         if outcome.verdict != Verdict::Pass {
             let logs = std::mem::take(&mut run.logs).into_iter();
             let masked = logs.map(|(node, log)| (node, secrets::masked(&log)));
@@ -206,40 +204,20 @@ impl Program {
                 .gauges
                 .splice(usual..usual, self.entry.metrics[usual..].iter().map(|it| (it, value(it))));
         }
-        (outcome, more)
+        observed
     }
 }
 
 impl Simulation for Program {
-    fn run(&self, seed: u64) -> Outcome {
-        self.around(|| (self.inner.run(seed), ())).0
-    }
-
-    fn run_with_milestones(&self, seed: u64) -> (Outcome, u64, Milestones) {
-        let (outcome, milestones) = self.around(|| {
-            let (outcome, _, milestones) = self.inner.run_with_milestones(seed);
-            (outcome, milestones)
-        });
-        let events = outcome.events;
-        (outcome, events, milestones)
-    }
-
-    fn trace(&self, seed: u64) -> (Outcome, Trace) {
-        let (outcome, mut trace) = self.around(|| self.inner.trace(seed));
-        trace.steps.iter_mut().for_each(secrets::mask_step);
-        (outcome, trace)
-    }
-
-    fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
-        self.around(|| self.inner.stream(seed, &mut Masking(sink)))
-    }
-
-    fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {
-        self.around(|| self.inner.sections(seed))
-    }
-
-    fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
-        self.around(|| self.inner.run_with_contents(seed))
+    fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed {
+        let mut observed = match watch {
+            Watch::Stream(sink) => {
+                self.around(|| self.inner.observe(seed, Watch::Stream(&mut Masking(sink))))
+            }
+            watch => self.around(|| self.inner.observe(seed, watch)),
+        };
+        observed.trace.steps.iter_mut().for_each(secrets::mask_step);
+        Observed { events: observed.outcome.events, ..observed }
     }
 
     fn horizon_needed(&self, seed: u64) -> Option<Duration> {
@@ -247,14 +225,18 @@ impl Simulation for Program {
         self.inner.horizon_needed(seed)
     }
 
-    fn is_repeatable(&self) -> bool {
-        self.config.time == Clock::Virtual
+    fn facts(&self) -> Facts {
+        let inner = self.inner.facts();
+        let columns = match (self.entry.problem, self.config.is_maelstrom()) {
+            (Set::NAME, _) => Set::COLUMNS,
+            (Rumour::NAME, _) => OF_RUMOURS,
+            (_, true) => &Column::OF_SERVICES,
+            _ => inner.columns,
+        };
+        let is_repeatable = self.config.time == Clock::Virtual
             && hangs(&self.config) == 0
-            && crate::permit::may_execute()
-    }
-
-    fn slowness(&self) -> u64 {
-        SLOWNESS
+            && crate::permit::may_execute();
+        Facts { is_repeatable, columns, hands_over: false, ..inner.of_programs(SLOWNESS) }
     }
 
     fn config(&self) -> &dyn erased_serde::Serialize {
@@ -273,29 +255,8 @@ impl Simulation for Program {
         self.inner.contract()
     }
 
-    fn premises(&self) -> Premises {
-        self.inner.premises()
-    }
-
     fn setup(&self) -> &Setup {
         self.inner.setup()
-    }
-
-    fn columns(&self) -> &'static [Column] {
-        match (self.entry.problem, self.config.is_maelstrom()) {
-            (Set::NAME, _) => Set::COLUMNS,
-            (Rumour::NAME, _) => OF_RUMOURS,
-            (_, true) => &Column::OF_SERVICES,
-            _ => self.inner.columns(),
-        }
-    }
-
-    fn harms(&self) -> &'static [Harm] {
-        self.inner.harms()
-    }
-
-    fn figures(&self) -> &'static [Figure] {
-        self.inner.figures()
     }
 
     fn liveness(&self) -> Vec<&'static str> {

@@ -7,8 +7,8 @@ use std::marker::PhantomData;
 use problems::problem::kv::VALIDITY;
 use sim_core::checker::{Checker, Class, End, Proof, Property, Witness};
 use sim_core::digest::Digest;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::gauge::{Curve, Gauge, Metric, Reading, Traffic};
+use sim_core::groups::Group;
 use sim_core::harm::{Figure, Harm};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeSet, OpId};
@@ -42,7 +42,7 @@ impl<W: Workload> Problem for Hosted<W> {
     const HARMS: &'static [Harm] = W::HARMS;
     const FIGURES: &'static [Figure] = W::FIGURES;
     const SPAN: Span = W::SPAN;
-    const MORE_KEYS: &'static [ExtraKeys] = W::MORE_KEYS;
+    const GROUPS: &'static [Group] = W::GROUPS;
     type Request = W::Request;
     type Indication = ToldOf<W>;
     type Load = W::Load;
@@ -64,21 +64,8 @@ impl<W: Workload> Problem for Hosted<W> {
         Box::new(Inner(W::client(load, cluster, client)))
     }
 
-    fn load_error_with(
-        load: &W::Load,
-        cluster: Cluster,
-        extras: &Extras,
-    ) -> Option<(&'static str, String)> {
-        W::load_error_with(load, cluster, extras)
-    }
-
-    fn clients_with(
-        load: &W::Load,
-        cluster: Cluster,
-        count: u32,
-        extras: &Extras,
-    ) -> Vec<Box<dyn Client<Self>>> {
-        let own = W::clients_with(load, cluster, count, extras).into_iter();
+    fn clients(load: &W::Load, cluster: Cluster, count: u32) -> Vec<Box<dyn Client<Self>>> {
+        let own = W::clients(load, cluster, count).into_iter();
         own.map(|client| Box::new(Inner(client)) as Box<dyn Client<Self>>).collect()
     }
 

@@ -28,7 +28,7 @@ fn key(simulation: &dyn Simulation, seed: u64) -> Key {
 /// Keeps the logs of a run that has failed.
 pub(crate) fn keep(simulation: &dyn Simulation, seed: u64, logs: Logs) {
     let mut kept = UNREPEATABLE.lock().unwrap_or_else(PoisonError::into_inner);
-    if !simulation.is_repeatable() && kept.len() < MOST_RUNS {
+    if !simulation.facts().is_repeatable && kept.len() < MOST_RUNS {
         kept.entry(key(simulation, seed)).or_insert(logs);
     } else {
         LAST.set(Some((key(simulation, seed), logs)));

@@ -7,7 +7,6 @@ use std::fmt::{self, Debug};
 
 use serde_json::{Value, json};
 use sim_core::checker::{Monitor, Violation};
-use sim_core::extras::Extras;
 use sim_core::id::{ClientId, Cluster, Incarnation, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
@@ -594,11 +593,9 @@ impl<W: Workload> Protocol for Node<W> {
         config.errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
         description.premises = Premises { no_restarts: !config.disk, ..Premises::default() };
-
         description
     }
 

@@ -159,7 +159,7 @@ impl FailureStore<'_> {
         let trace = dir.join("trace.trace");
         let plan = self.plan;
         let (scenario, point) = (plan.scenario_of(failure.point), &plan.points[failure.point]);
-        if !point.simulation.is_repeatable() {
+        if !point.simulation.facts().is_repeatable {
             keep_logs(point, failure.seed, &dir, terminal);
             return None;
         }
@@ -192,7 +192,7 @@ impl FailureStore<'_> {
             Shrinks::Fully => MOST_TRIES,
         };
         // To start programs takes long, however few the events are.
-        let is_quick = self.shrinks == Shrinks::Fully || point.simulation.slowness() == 1;
+        let is_quick = self.shrinks == Shrinks::Fully || point.simulation.facts().slowness == 1;
         let shrinks = tries > 0 && failure.shown.is_some() && is_quick;
         let smaller = shrinks.then(|| self.shrink(failure, point, &dir, (tries, terminal)));
         let smaller = smaller.transpose().unwrap_or_else(|error| {
@@ -246,7 +246,8 @@ impl FailureStore<'_> {
 
 /// Writes a file for each node with its standard error, if the nodes are programs.
 fn keep_logs(point: &Point, seed: u64, dir: &Path, terminal: &Terminal) {
-    if let Some(programs) = point.simulation.programs().filter(|_| point.simulation.is_repeatable())
+    if let Some(programs) =
+        point.simulation.programs().filter(|_| point.simulation.facts().is_repeatable)
     {
         return match programs.export(seed, dir) {
             Ok(()) => terminal.note(&format!(

@@ -202,8 +202,8 @@ mod tests {
             let text = format!("protocol = \"{}\"", entry.name);
             let Ok(scenario) = crate::load::scenario::of_text(entry.name, &text) else { continue };
             let simulation = &scenario.points[0].simulation;
-            words.extend(simulation.columns().iter().map(|column| column.label.to_owned()));
-            words.extend(simulation.harms().iter().map(|harm| harm.name.to_owned()));
+            words.extend(simulation.facts().columns.iter().map(|column| column.label.to_owned()));
+            words.extend(simulation.facts().harms.iter().map(|harm| harm.name.to_owned()));
         }
         assert!(words.len() > 400, "{}", words.len());
         words.extend(sim_core::fault::KEYS.iter().map(|key| key.0.to_owned()));

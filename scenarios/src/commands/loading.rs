@@ -65,7 +65,7 @@ pub(super) fn announce(scenario: &Scenario, terminal: &Terminal) {
 /// Warns of a cluster that is larger than its protocol is known to fit, unless its settings make it cheap.
 pub(super) fn warn_of_memory(scenario: &Scenario, terminal: &Terminal) {
     let nodes = |point: &&Point| point.simulation.setup().nodes;
-    let is_large = |point: &&Point| nodes(point) > point.simulation.most_nodes();
+    let is_large = |point: &&Point| nodes(point) > point.simulation.facts().most_nodes;
     if let Some(point) = scenario.points.iter().filter(is_large).max_by_key(nodes)
         && let Some(line) = crate::output::estimate::of_cluster(point, memory::estimate(point))
     {
@@ -86,7 +86,7 @@ pub(super) fn seed(asked: Option<u64>, scenario: &Scenario, terminal: &Terminal)
 
 /// Refuses a point whose runs cannot be made again.
 pub(super) fn repeatable(point: &Point) -> Result<(), Error> {
-    point.simulation.is_repeatable().then_some(()).ok_or_else(|| {
+    point.simulation.facts().is_repeatable.then_some(()).ok_or_else(|| {
         let message = "this command repeats runs, and those in real time are not repeatable";
         Error::usage(message, "synod trace SCENARIO, for a new run")
     })

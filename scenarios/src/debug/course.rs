@@ -42,7 +42,7 @@ impl Recorder {
     pub(crate) fn new(point: &Point, most_events: u64) -> Self {
         let nodes = point.cluster().n;
         Self {
-            nodes: NodeLog::new(nodes, point.simulation.controller().is_some()),
+            nodes: NodeLog::new(nodes, point.simulation.facts().controller.is_some()),
             progress: ProgressLog::new(point.entry.problem, nodes),
             losses: Vec::new(),
             service: ServiceRecord::default(),

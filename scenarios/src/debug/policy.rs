@@ -105,7 +105,7 @@ impl Policy {
 
     /// Whether its runs start real processes, so that only a few seeds can be tried.
     pub(crate) fn is_slow(&self, point: &Point) -> bool {
-        point.simulation.slowness() > 1
+        point.simulation.facts().slowness > 1
             || !self.sees_inside && serde_json::json!(point.simulation.config())["programs"] == true
     }
 

@@ -135,7 +135,7 @@ impl<R: Fn(&Step) -> bool, T: FnMut(Step) -> ControlFlow<()>> StepSink for Reade
 impl TracedRun {
     pub(crate) fn of(point: &Point, seed: u64) -> Result<Self, Error> {
         let simulation = point.simulation.as_ref();
-        if simulation.is_repeatable() && simulation.slowness() == 1 {
+        if simulation.facts().is_repeatable && simulation.facts().slowness == 1 {
             return Ok(Self { outcome: uncaught(seed, || simulation.run(seed))?, whole: None });
         }
         let mut whole = Whole::default();

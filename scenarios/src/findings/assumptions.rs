@@ -34,7 +34,7 @@ fn assumed(assumptions: &Assumptions, has_fixed_tolerance: bool) -> String {
 
 /// What safety assumes, in words.
 pub(crate) fn safe(simulation: &dyn Simulation) -> String {
-    let limits = simulation.premises();
+    let limits = simulation.facts().premises;
     let mut words = assumed(&simulation.contract().safety, true);
     if let Some(most) = limits.clock_offset {
         words += &format!(", wall clocks at most {most} apart");
@@ -49,7 +49,7 @@ pub(crate) fn safe(simulation: &dyn Simulation) -> String {
 
 /// What liveness assumes, in words.
 pub(crate) fn live(simulation: &dyn Simulation) -> String {
-    let limits = simulation.premises();
+    let limits = simulation.facts().premises;
     let mut words = assumed(&simulation.contract().liveness, simulation.has_fixed_tolerance());
     for (is_assumed, what) in [
         (limits.all_asked, ", a request at each node"),

@@ -33,7 +33,7 @@ pub(crate) struct Budget {
 /// The cost of a run with so many events.
 pub(super) fn cost(point: &Point, events: u64) -> u64 {
     let overhead = PER_RUN + PER_NODE * u64::from(point.simulation.setup().nodes);
-    events.saturating_add(overhead).saturating_mul(point.simulation.event_cost().max(1))
+    events.saturating_add(overhead).saturating_mul(point.simulation.facts().event_cost.max(1))
 }
 
 impl Budget {
@@ -41,7 +41,9 @@ impl Budget {
     pub(crate) fn of(wanted: ExtraRuns, plan: &Plan, events: u64) -> Option<Self> {
         let is_program = |point: &Point| {
             let simulation = &point.simulation;
-            point.entry.name == PROGRAM || !simulation.is_repeatable() || simulation.slowness() > 1
+            point.entry.name == PROGRAM
+                || !simulation.facts().is_repeatable
+                || simulation.facts().slowness > 1
         };
         if wanted == ExtraRuns::None || plan.points.iter().any(is_program) {
             return None;

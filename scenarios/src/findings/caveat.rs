@@ -230,7 +230,7 @@ pub(crate) fn of_settings<'a>(points: impl IntoIterator<Item = &'a Point>) -> Ve
         }
         let stops =
             point.simulation.setup().faults.iter().any(|spec| spec.fault.exit() == Exit::Stop);
-        if stops && !point.simulation.hands_over() {
+        if stops && !point.simulation.facts().hands_over {
             push_new(&mut all, Caveat::StopIsKill { protocol: point.entry.name });
         }
         if point.simulation.programs().is_some() {

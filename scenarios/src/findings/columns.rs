@@ -55,7 +55,7 @@ pub(crate) const CUT_SHORT: Cell = Cell::Absent("run cut short");
 
 /// The columns that the problem of a point declares, and the cost in tokens.
 pub(crate) fn declared(point: &Point) -> Vec<Column> {
-    let mut columns = point.simulation.columns().to_vec();
+    let mut columns = point.simulation.facts().columns.to_vec();
     if columns.is_empty() && point.entry.about.is_service {
         columns.extend(Column::OF_SERVICES);
     } else if columns.is_empty() {
@@ -88,7 +88,8 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         let resolved = point.resolved();
         !key::WARM_UP.at(&resolved).is_null() || !key::PAYLOAD.at(&resolved).is_null()
     };
-    if point.entry.problem == "log" && point.simulation.signing().is_some() && is_benchmark() {
+    if point.entry.problem == "log" && point.simulation.facts().signing.is_some() && is_benchmark()
+    {
         columns.push(Column::occasional("finality", Described::FINALITY.metric.name));
         if columns.iter().all(|it| it.metric != Described::BLOCK_INTERVAL.metric.name) {
             columns
@@ -139,7 +140,7 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         columns
             .insert(0, Column::fixed(OUTAGE, UNAVAILABLE, "no lock").with_worst().for_downtime());
     }
-    for harm in point.simulation.harms().iter().filter(|harm| harm.if_abnormal.is_some()) {
+    for harm in point.simulation.facts().harms.iter().filter(|harm| harm.if_abnormal.is_some()) {
         for column in columns.iter_mut().filter(|column| Some(column.metric) == harm.metric) {
             column.label = meant(harm, point).name;
         }
@@ -212,7 +213,7 @@ pub(crate) const RIGHT: &str = "right_ratio";
 
 /// Whether the decisions of a point are right or wrong.
 pub(crate) fn has_truth(point: &Point) -> bool {
-    point.simulation.columns().iter().any(|column| column.metric == RIGHT)
+    point.simulation.facts().columns.iter().any(|column| column.metric == RIGHT)
 }
 
 /// The column of a metric that was asked for by name.

@@ -135,7 +135,7 @@ fn loss_of((point, aggregate): (&Point, &Aggregate)) -> Option<Loss> {
 fn first_stall(points: &[Point], side: &Side) -> Option<(String, u64)> {
     for (point, (_, runs)) in points.iter().zip(&side.points) {
         let stalled = runs.iter().find(|(_, run)| run.verdict == Verdict::Stalled.word());
-        if let Some((&seed, _)) = stalled.filter(|_| point.simulation.is_repeatable()) {
+        if let Some((&seed, _)) = stalled.filter(|_| point.simulation.facts().is_repeatable) {
             let outcome = records::guard::guarded(point.simulation.as_ref(), seed);
             let violation = outcome.first_violation()?;
             let witness = with_short_times(&with_options(&violation.witness, point, seed));
@@ -162,7 +162,7 @@ fn first_point(side: &Side) -> Option<Point> {
 /// The harms of a side of which only the table of runs was read.
 fn stored_harms(side: &Side, first: &Point) -> Vec<Fact> {
     let mut facts = Vec::new();
-    for harm in first.simulation.harms() {
+    for harm in first.simulation.facts().harms {
         let Some(metric) = harm.metric else { continue };
         let fact = |point| {
             let Amount { hits, checked, .. } =

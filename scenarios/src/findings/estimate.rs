@@ -119,7 +119,7 @@ impl Estimate {
         let (place, worst) = sample.iter().copied().enumerate().reduce(worse)?;
         let is_rare = |column: &Column| column.metric == metric && column.is_mean;
         let is_mean =
-            is_share(metric) || plan.points[point].simulation.columns().iter().any(is_rare);
+            is_share(metric) || plan.points[point].simulation.facts().columns.iter().any(is_rare);
         let middle = if is_mean {
             let sum: f64 = sample.iter().map(|seen| seen.value).sum();
             Observation { value: sum / sample.len() as f64, censored: false }

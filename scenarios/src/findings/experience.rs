@@ -214,7 +214,7 @@ impl Experience {
     pub(crate) fn of(points: &[Point], aggregates: &[Aggregate]) -> Self {
         let (runs, mut experience) = (Runs { points, aggregates }, Self::default());
         let all: Vec<usize> = (0..aggregates.len()).collect();
-        let problems = grouped(all.iter().map(|&at| (at, points[at].simulation.harms())));
+        let problems = grouped(all.iter().map(|&at| (at, points[at].simulation.facts().harms)));
         for (own, harms) in &problems {
             // Beside the measured size of a harm, the absence of its vaguer forms would only confuse.
             let mut spared = usize::MAX;
@@ -249,7 +249,7 @@ impl Experience {
         if !experience.spared.iter().any(is_luck) {
             experience.spared.extend(runs.weaker());
         }
-        let mut figures = points[0].simulation.figures();
+        let mut figures = points[0].simulation.facts().figures;
         // What holds for the points of one problem says nothing of the others.
         if problems.len() > 1 {
             experience.spared.clear();
@@ -394,7 +394,7 @@ impl Runs<'_> {
     fn violation(self) -> Option<Fact> {
         let (&property, _) =
             self.points.iter().zip(self.aggregates).find_map(|(point, runs)| {
-                let has_harms = !point.simulation.harms().is_empty();
+                let has_harms = !point.simulation.facts().harms.is_empty();
                 runs.properties.iter().find(|(_, it)| it.broken > 0 && !(has_harms && it.promised))
             })?;
         let amount = |(at, runs)| Some((at, Amount::of_properties(&[property], runs)?));
@@ -439,7 +439,7 @@ impl Runs<'_> {
             });
         }
         // Other problems have harms of their own, and need not answer at a node that is faulty.
-        if !point.entry.about.is_service && !point.simulation.harms().is_empty() {
+        if !point.entry.about.is_service && !point.simulation.facts().harms.is_empty() {
             return None;
         }
         if requests.silent_runs > 0 && point.entry.about.is_service {

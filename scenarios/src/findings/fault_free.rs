@@ -8,6 +8,7 @@ use records::outage::USUAL_LATENCY;
 use serde_json::json;
 use sim_core::outcome::Measure;
 use sim_core::providers::Providers;
+use sim_core::section::keys_of;
 
 use super::budget::variant;
 use crate::base::key;
@@ -31,7 +32,7 @@ pub(crate) fn has_faults(point: &Point) -> bool {
 pub(super) fn waits(point: &Point) -> Option<[f64; 2]> {
     *point.derived.fault_free.get_or_init(|| {
         let simulation = &point.simulation;
-        let is_costly = simulation.programs().is_some() || simulation.slowness() > 1;
+        let is_costly = simulation.programs().is_some() || simulation.facts().slowness > 1;
         if is_costly || !point.measures(USUAL_LATENCY) {
             return None;
         }
@@ -41,7 +42,7 @@ pub(super) fn waits(point: &Point) -> Option<[f64; 2]> {
             document[key::FAULT.path] = json!([]);
             *key::LOSS.slot(document) = json!("0%");
             if let Some(workload) = document[key::WORKLOAD.path].as_object_mut() {
-                workload.retain(|key, _| !Providers::NAMES.contains(&key.as_str()));
+                workload.retain(|key, _| !keys_of::<Providers>().contains(&key.as_str()));
             }
         })?;
         let outcome = guarded(without.simulation.as_ref(), 0);

@@ -141,7 +141,8 @@ fn never(plan: &Plan, folds: &[Aggregate]) -> Vec<(&'static str, Vec<String>)> {
         // The settings of a protocol can change the numbers of its kinds.
         let is_seen = |kind: &str| {
             own().any(|(point, fold)| {
-                let kinds = point.simulation.message_kinds().filter(|own| own.contains(&kind));
+                let kinds =
+                    point.simulation.facts().message_kinds.filter(|own| own.contains(&kind));
                 let place = kinds.unwrap_or(point.entry.messages).iter().position(|it| *it == kind);
                 place.is_some_and(|place| fold.messages_seen >> (place & 63) & 1 == 1)
             })
@@ -203,7 +204,8 @@ pub(crate) fn lost_quorum(point: &Point) -> Option<(u32, u32)> {
     let out = size(targets, point)?;
     let is_cut = matches!(spec.fault, Fault::Partition { .. });
     let left = if is_cut { out.max(cluster.n - out) } else { cluster.n - out };
-    let quorum = simulation.quorum_size().filter(|_| point.get(key::VOTING_POWER).is_none())?;
+    let quorum =
+        simulation.facts().quorum_size.filter(|_| point.get(key::VOTING_POWER).is_none())?;
     let is_struck = setup.budget.is_none() && !spec.tolerated;
     (is_struck && left < quorum).then_some((left, quorum))
 }

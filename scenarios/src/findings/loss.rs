@@ -62,7 +62,8 @@ impl Loss {
             }
 
             let takes_data = |spec: &FaultSpec| {
-                let hands_over = spec.fault.exit() == Exit::Stop && point.simulation.hands_over();
+                let hands_over =
+                    spec.fault.exit() == Exit::Stop && point.simulation.facts().hands_over;
                 spec.when == first.when
                     && !hands_over
                     && (is_wipe(spec)
@@ -193,7 +194,7 @@ fn resumes(point: &Point, spec: &FaultSpec) -> bool {
 
 /// Whether an asynchronous primary is replaced before this fault ends. It then discards what only it has.
 fn replaces_primary(point: &Point, copies: &Copies, spec: &FaultSpec) -> bool {
-    point.simulation.controller().is_some()
+    point.simulation.facts().controller.is_some()
         && point
             .get(key::SESSION)
             .is_some_and(|session| spec.lasts.is_none_or(|lasts| lasts.max >= session))

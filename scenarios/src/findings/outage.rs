@@ -65,7 +65,8 @@ impl LostQuorum {
         let resolved = point.resolved();
         let quorum = key::VOTER_QUORUM.at(&resolved).as_u64().unwrap_or(0).max(size / 2 + 1);
         // Beside a controller or a keeper, only some of the nodes may be able to take over.
-        let has_service = point.simulation.controller().is_some() || services(point.entry) > 0;
+        let has_service =
+            point.simulation.facts().controller.is_some() || services(point.entry) > 0;
         match point.entry.problem {
             "register" => "replicas",
             _ if key::VOTING_POWER.at(&resolved).is_array() => "votes",

@@ -33,7 +33,7 @@ pub(crate) fn run(
         (None, None) => ("", findings.plan.seeds.get(0)),
     };
     // This run may be longer than the mean, and has events after its measured part.
-    let most = budget.with_bound(2 * MOST_EVENTS).room(point.simulation.event_cost());
+    let most = budget.with_bound(2 * MOST_EVENTS).room(point.simulation.facts().event_cost);
     let mut recorder = Recorder::new(point, most);
     let (outcome, _) = shielded(|| point.simulation.stream(seed, &mut recorder)).ok()?;
     if recorder.is_done() {

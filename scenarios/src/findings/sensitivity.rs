@@ -280,7 +280,7 @@ impl Experiment<'_> {
         let (mut spent, mut most) = (0, 0);
         for point in &self.points {
             // One point of a sweep may be far more costly than its mean.
-            let limit = budget.room(count.saturating_mul(point.simulation.event_cost()));
+            let limit = budget.room(count.saturating_mul(point.simulation.facts().event_cost));
             let bounded = variant(point, limit, |_| {})?;
             let runs: Vec<_> = (0..count).map(|at| (&bounded, self.seeds.get(at))).collect();
             let runs = self.run(&runs, budget);

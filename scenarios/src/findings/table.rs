@@ -89,13 +89,13 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
         point.sentences.iter().chain(&of_protocol).flat_map(Template::metrics).collect();
     let measured = columns::declared(point).into_iter().filter(|column| !column.is_property);
     let mut of_outcome =
-        Vec::from_iter(point.simulation.harms().iter().filter_map(|harm| harm.metric));
-    for harm in point.simulation.harms() {
+        Vec::from_iter(point.simulation.facts().harms.iter().filter_map(|harm| harm.metric));
+    for harm in point.simulation.facts().harms {
         if let Count::Sizes(metrics) = harm.count {
             of_outcome.extend(metrics);
         }
     }
-    of_outcome.extend(point.simulation.figures().iter().map(|(metric, _)| metric));
+    of_outcome.extend(point.simulation.facts().figures.iter().map(|(metric, _)| metric));
     of_outcome.extend(super::harm::of_settings(point).and_then(|harm| harm.metric));
     of_outcome.extend(point.is_vote().then_some(DECIDED_NODES));
     if point.measures(AGREED_OUTCOME) {
@@ -208,7 +208,7 @@ fn question(findings: &Findings<'_>) -> Option<&'static str> {
         let mut amounts = findings.aggregates.iter().filter_map(|it| Amount::of(harm, point, it));
         matches!(harm.count, Count::Share(_)) && amounts.any(|amount| amount.hits > 0)
     };
-    let harm = point.simulation.harms().iter().find(occurs).and_then(|harm| harm.metric);
+    let harm = point.simulation.facts().harms.iter().find(occurs).and_then(|harm| harm.metric);
     let has_tail = |(_, it): (&Point, &Aggregate)| !observations(it, TAIL).is_empty();
     let leading = if lossy().any(has_outage) {
         Some(OUTAGE)
@@ -384,7 +384,7 @@ impl Table {
         let worst_region =
             outages.max_by(|one, other| one.middle.value.total_cmp(&other.middle.value));
         let worst_region = worst_region.map(|estimate| estimate.metric);
-        let worst_harm = findings.plan.points[0].simulation.harms().first();
+        let worst_harm = findings.plan.points[0].simulation.facts().harms.first();
         let loss = worst_harm
             .filter(|harm| matches!(harm.count, Count::Sizes(_)))
             .and_then(|harm| harm.metric);

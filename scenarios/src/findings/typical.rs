@@ -18,7 +18,7 @@ pub(crate) fn seed(
 ) -> Option<u64> {
     // The size of a harm comes first, if most runs have that harm.
     let mut metrics = Vec::new();
-    for harm in point.simulation.harms() {
+    for harm in point.simulation.facts().harms {
         let (metric, least) = match harm.count {
             Count::Sizes([metric, ..]) => (*metric, 0.0),
             // A smaller share would not show in the picture.

@@ -64,7 +64,7 @@ impl Copies {
         let mut copies = Self { all: all.clone(), per_key, lag, ..Self::default() };
 
         let levels = load["write_levels"].as_object().filter(|levels| !levels.is_empty());
-        if point.simulation.controller().is_some() {
+        if point.simulation.facts().controller.is_some() {
             let primary = NodeId(number(&protocol["first_leader"]).unwrap_or(0) as u32);
             copies.wait_for_backups(primary, protocol);
         } else if let Some(levels) = levels {

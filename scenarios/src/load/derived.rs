@@ -322,7 +322,7 @@ impl Derivation<'_> {
             fault.get("profile").is_some() || fault.get("kind").and_then(text_of) == Some("reorder")
         };
         let faults = items_at(self.root, "fault");
-        let is_needed = self.trial(SIZES[0]).is_some_and(|it| it.premises().in_order);
+        let is_needed = self.trial(SIZES[0]).is_some_and(|it| it.facts().premises.in_order);
         if is_needed
             || self.entry.about.is_service
                 && !self.has("network.reorder")

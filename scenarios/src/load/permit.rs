@@ -32,7 +32,7 @@ pub(crate) fn is_withheld(point: &Point) -> bool {
     if point.entry.name == super::program::PROGRAM {
         return !programs::permit::may_execute();
     }
-    has_commands(point) && !point.simulation.is_repeatable()
+    has_commands(point) && !point.simulation.facts().is_repeatable
 }
 
 /// What follows a printed command that repeats stored runs of these points.

@@ -225,7 +225,7 @@ impl Point {
     /// The names of its nodes: those of its team, or of the recorded agents on its panel.
     pub(crate) fn names(&self) -> crate::team::names::Names {
         let Some(answers) = &self.answers else {
-            return self.derived.names.clone().and(self.simulation.controller());
+            return self.derived.names.clone().and(self.simulation.facts().controller);
         };
         let name = |agent: &usize| crate::base::diagnostic::clean(&answers.table().agents[*agent]);
         let agents: Vec<String> = self.derived.seats.agents.iter().map(name).collect();
@@ -245,7 +245,8 @@ impl Point {
         sim_core::id::Cluster {
             n: self
                 .simulation
-                .controller()
+                .facts()
+                .controller
                 .map_or(self.simulation.setup().nodes, |last| last.0 + 1),
         }
     }

@@ -1,6 +1,7 @@
 //! Whether the words of a command line mean the example of a use case, or its mechanism with the user's team.
 
 use sim_core::providers::Providers;
+use sim_core::section::keys_of;
 
 use crate::base::diagnostic::clean;
 use crate::base::setting_names::first_step;
@@ -97,7 +98,7 @@ fn is_of_team(path: &str) -> bool {
     let key = first_step(key.unwrap_or(path));
     OF_AGENTS
         .iter()
-        .chain(Providers::NAMES)
+        .chain(keys_of::<Providers>())
         .chain(&OF_TEAMS)
         .chain(&OPINIONS)
         .any(|known| *known == key)

@@ -2,14 +2,13 @@
 
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Fault, ProfileSpec};
-use sim_core::id::NodeId;
 use sim_core::settings::{Origin, Settings, Value};
-use sim_core::setup::MAX_NODES;
+use sim_core::target::Target;
 use sim_core::time::Duration;
 
 use super::{DEFAULTS, TODAY, earlier_defaults};
 use crate::base::diagnostic::Diagnostic;
-use crate::base::document::{at_mut, items_at, read_at, take, text_of};
+use crate::base::document::{at_mut, items_at, take, text_of};
 use crate::base::key;
 use crate::base::values::section;
 use crate::load::derived::{self, Assumed};
@@ -106,12 +105,8 @@ pub(crate) fn after_preset(draft: &mut Draft<Context>) -> Step {
         keep(draft, "protocol.lag", json!("0s"));
     }
 
-    let nodes: u32 = read_at(&draft.root, key::NODES.path).unwrap_or(0);
-    let odd = Vec::from_iter((1..nodes.min(MAX_NODES)).step_by(2).map(NodeId));
-    if !odd.is_empty() {
-        for path in liars::paths_of_victims(&draft.root) {
-            keep(draft, &path, json!(odd));
-        }
+    for path in liars::paths_of_victims(&draft.root) {
+        keep(draft, &path, json!(Target::Odd));
     }
 
     // Timeouts did not grow with the distances, and the load did not follow the other settings.

@@ -61,7 +61,7 @@ pub(crate) fn of_cluster(point: &Point, memory: Option<Memory>) -> Option<String
         ),
         None => "more than 4 GB to finish a run".to_owned(),
     };
-    let most = point.simulation.most_nodes();
+    let most = point.simulation.facts().most_nodes;
     Some(format!(
         "warning  {nodes} nodes of {name} may need {need}. With default settings, nodes={most} fits into 4 GB."
     ))

@@ -400,7 +400,7 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
 fn follow_limits(summary: &mut Summary, limits: &[Limited], places: &[usize], points: &[Point]) {
     let Some(first) = points.first().filter(|_| !limits.is_empty()) else { return };
     let worst_harm =
-        first.simulation.harms().first().filter(|it| matches!(it.count, Count::Sizes(_)));
+        first.simulation.facts().harms.first().filter(|it| matches!(it.count, Count::Sizes(_)));
     let loss = worst_harm.and_then(|harm| harm.metric);
 
     let mut measures = std::mem::take(&mut summary.measures);

@@ -191,7 +191,7 @@ fn view(
 ) -> Result<Option<View>, Error> {
     // A plain run takes a fraction of the time and the memory of a trace.
     let simulation = point.simulation.as_ref();
-    let run = simulation.is_repeatable().then(|| TracedRun::of(point, seed)).transpose()?;
+    let run = simulation.facts().is_repeatable.then(|| TracedRun::of(point, seed)).transpose()?;
     let Some(run) = run.filter(|run| run.outcome.events <= MOST_EVENTS) else { return Ok(None) };
     let (trace, outcome) = (run.excerpt(point)?.trace, run.outcome);
     let document = Run { point, outcome: &outcome, trace: &trace }.document(most);

@@ -194,8 +194,9 @@ impl<'a> Sample<'a> {
             if runs.insert(stored.run, stored).is_none() {
                 let events = events.and_then(|column| stored.row[column].parse().ok());
                 let point = &self.plan.points[self.plan.locate(stored.run).0];
-                left = room
-                    .checked_sub(point.simulation.slowness().saturating_mul(events.unwrap_or(0)));
+                left = room.checked_sub(
+                    point.simulation.facts().slowness.saturating_mul(events.unwrap_or(0)),
+                );
             }
         }
         let runs: Vec<_> = runs.into_values().collect();

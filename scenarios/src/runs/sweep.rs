@@ -136,8 +136,7 @@ mod tests {
     use sim_core::rng::Ratio;
     use sim_core::settings::ConfigError;
     use sim_core::setup::Setup;
-    use sim_core::simulation::Simulation;
-    use sim_core::trace::Trace;
+    use sim_core::simulation::{Facts, Observed, Simulation, Watch};
     use sim_core::workload::Workload;
 
     use super::*;
@@ -157,15 +156,14 @@ mod tests {
     }
 
     impl Simulation for Hooked {
-        fn run(&self, seed: u64) -> Outcome {
-            self.1(seed);
-            self.0.run(seed)
+        fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed {
+            if !matches!(watch, Watch::Trace) {
+                self.1(seed);
+            }
+            self.0.observe(seed, watch)
         }
-        fn trace(&self, seed: u64) -> (Outcome, Trace) {
-            self.0.trace(seed)
-        }
-        fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
-            (self.run(seed), 0)
+        fn facts(&self) -> Facts {
+            self.0.facts()
         }
         fn config(&self) -> &dyn erased_serde::Serialize {
             self.0.config()

@@ -70,10 +70,10 @@ impl Verify {
             };
             Some((probe.sibling().watch(|| [(); 2].map(repeat))?, watch.millis()))
         };
-        let is_known = simulation.is_repeatable() && !self.0.is_never() && self.0.takes(seed);
+        let is_known = simulation.facts().is_repeatable && !self.0.is_never() && self.0.takes(seed);
         let (first, again) = if is_known { both(once, || Some(twice())) } else { (once(), None) };
         let (mut outcome, mut millis) = first?;
-        let is_wanted = simulation.is_repeatable() && self.wants(&outcome);
+        let is_wanted = simulation.facts().is_repeatable && self.wants(&outcome);
         if let Some(repeats) = again.or_else(|| is_wanted.then(twice)) {
             let ([(one, said), (other, said_again)], took) = repeats?;
             millis += took;

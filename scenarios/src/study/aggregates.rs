@@ -61,7 +61,7 @@ pub(super) fn of_point(
         if has_limit && point.entry.about.is_service {
             wanted.extend([LAST_ANSWER, FIRST_LEADER]);
         }
-        wanted.extend(point.simulation.controller().map(|_| crate::findings::loss::FAILOVER));
+        wanted.extend(point.simulation.facts().controller.map(|_| crate::findings::loss::FAILOVER));
     }
     let mut aggregate = Aggregate::new(point.simulation.setup(), point.entry.metrics, wanted);
     aggregate.service = records::service::Service::of(point.simulation.workload());

@@ -75,7 +75,7 @@ impl<'a> Runs<'a> {
         }
 
         let mut without_data = runs.nodes("without_data");
-        without_data.extend(simulation.controller());
+        without_data.extend(simulation.facts().controller);
         for (place, spec) in simulation.setup().faults.iter().enumerate() {
             if aggregate.is_some_and(|it| it.bitten.get(place) == Some(&0)) {
                 continue;
@@ -228,7 +228,8 @@ pub(crate) fn resolve<'a>(
             Target::Source(_) => drawn += 1,
             Target::Third => drawn += size.div_ceil(3) - 1,
             Target::Minority => drawn += size.div_ceil(2) - 1,
-            Target::Half => drawn += size / 2,
+            Target::Odd => named.extend((1..size as u32).step_by(2).map(NodeId)),
+            Target::Half | Target::HonestHalf => drawn += size / 2,
             Target::Majority => drawn += size / 2 + 1,
             Target::All => drawn += size,
         }

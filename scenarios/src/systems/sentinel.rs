@@ -5,6 +5,7 @@ mod variables;
 
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind};
+use sim_core::section::keys_of;
 use sim_core::time::Duration;
 
 use super::case::CUTS;
@@ -79,7 +80,7 @@ fn lacks_sentinels(runs: &Runs<'_>) -> bool {
     use sim_core::process::Process;
 
     let mut keys = runs.protocol.as_object().cloned().unwrap_or_default();
-    keys.retain(|key, _| !Process::NAMES.contains(&key.as_str()));
+    keys.retain(|key, _| !keys_of::<Process>().contains(&key.as_str()));
     !serde_json::from_value(keys.into()).is_ok_and(|config: Config| config.has_sentinels())
 }
 

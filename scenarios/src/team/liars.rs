@@ -227,7 +227,7 @@ fn choose_victims(dividing: &[Lie], case: &mut Case<'_>) {
             are_used = true;
         } else if !are_known {
             // Only the run knows who stays honest.
-            case.set_default(&path, &json!(Target::HONEST_HALF));
+            case.set_default(&path, &json!(Target::HonestHalf));
         }
     }
 

@@ -2,6 +2,7 @@
 
 use protocols::problem::job::{Plan, Stage};
 use serde_json::json;
+use sim_core::section::keys_of;
 use sim_core::settings::{Origin, Settings};
 use sim_core::time::{Duration, DurationRange};
 
@@ -23,7 +24,7 @@ const USUAL_AGENTS: [&str; 3] = ["planner", "coder", "reviewer"];
 /// The plan of a document; `None` if it is wrong, which the protocol reports.
 pub(crate) fn plan(root: &Settings) -> Option<Plan> {
     let workload = root.get("workload");
-    let own = Plan::NAMES.iter().filter_map(|key| Some((*key, plain(workload?.get(key)?))));
+    let own = keys_of::<Plan>().iter().filter_map(|key| Some((*key, plain(workload?.get(key)?))));
     serde_json::from_value(own.collect()).ok().filter(|plan: &Plan| plan.error().is_none())
 }
 

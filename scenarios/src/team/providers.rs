@@ -3,6 +3,7 @@
 use records::guard::shielded;
 use serde_json::json;
 use sim_core::providers::Providers;
+use sim_core::section::keys_of;
 use sim_core::settings::Settings;
 use sim_core::setup::Setup;
 use sim_core::time::Duration;
@@ -23,7 +24,8 @@ const CALLS_AROUND_OUTAGE: u64 = 3;
 /// The settings of a document; the defaults if one is wrong, which the protocol reports.
 pub(crate) fn read(root: &Settings) -> Providers {
     let Some(workload) = root.get("workload") else { return Providers::default() };
-    let own = Providers::NAMES.iter().filter_map(|key| Some((*key, plain(workload.get(key)?))));
+    let own =
+        keys_of::<Providers>().iter().filter_map(|key| Some((*key, plain(workload.get(key)?))));
     serde_json::from_value(own.collect()).unwrap_or_default()
 }
 

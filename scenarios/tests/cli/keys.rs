@@ -8,6 +8,7 @@ use scenarios::{draw, registry, schema};
 use serde_json::{Map, Value as Json, json};
 use sim_core::outcome::Outcome;
 use sim_core::providers::Providers;
+use sim_core::section::keys_of;
 use sim_core::simulation::Entry;
 use sim_core::time::DurationRange;
 
@@ -154,7 +155,9 @@ impl Bench {
             let named = self.keys.iter().filter(|other| other.name == *name);
             let other = named.max_by_key(|other| other.section == key.section);
             // The keys of calls have one schema for all problems, also for those without providers or recorded answers.
-            if other.is_none() && (Providers::NAMES.contains(&name.as_str()) || name == "answers") {
+            if other.is_none()
+                && (keys_of::<Providers>().contains(&name.as_str()) || name == "answers")
+            {
                 continue;
             }
             let other =

@@ -158,9 +158,10 @@ fn declared_harms_and_figures_are_measured() {
         let text = format!("protocol = '{}'", entry.name);
         let scenario = scenarios::scenario::of_text("a protocol", &text).expect(entry.name);
         let simulation = &scenario.points[0].simulation;
-        let mut names = Vec::from_iter(simulation.figures().iter().map(|(metric, _)| *metric));
-        assert!(names.len() + simulation.harms().len() > 0, "{}", entry.name);
-        for harm in simulation.harms() {
+        let mut names =
+            Vec::from_iter(simulation.facts().figures.iter().map(|(metric, _)| *metric));
+        assert!(names.len() + simulation.facts().harms.len() > 0, "{}", entry.name);
+        for harm in simulation.facts().harms {
             assert!(harm.properties.iter().all(|it| entry.properties.contains(it)), "{harm:?}");
             names.extend(harm.metric);
         }

@@ -34,8 +34,12 @@ fn run(desk: &Desk, line: &str) -> Said {
 fn flaws(protocol: &str, said: &Said) -> Vec<String> {
     let scenario = of_text("columns", &format!("protocol = \"{protocol}\""))
         .unwrap_or_else(|_| panic!("{protocol}"));
-    let fixed =
-        scenario.points[0].simulation.columns().iter().filter(|column| column.absent.is_some());
+    let fixed = scenario.points[0]
+        .simulation
+        .facts()
+        .columns
+        .iter()
+        .filter(|column| column.absent.is_some());
     let mut flaws: Vec<String> = Vec::new();
     if !(2..=4).contains(&fixed.clone().count()) {
         flaws.push("not two to four fixed columns".to_owned());

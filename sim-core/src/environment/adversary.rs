@@ -106,8 +106,7 @@ pub struct AdversarySpec {
     pub messages: Vec<String>,
     /// Probability that the attack applies to a message; drawn for each.
     pub probability: Ratio,
-    /// Victims of a strategy that treats nodes differently; default: the nodes with odd numbers. A scenario
-    /// with derived settings assumes half of the honest nodes.
+    /// Victims of a strategy that treats nodes differently; default: half of the honest nodes, and `odd` in a stored run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub against: Option<Targets>,
     /// Delay of messages for strategy `delay`; default: nine tenths of the longest timer so far.

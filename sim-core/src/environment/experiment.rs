@@ -4,9 +4,8 @@ use crate::environment::fault::Fault;
 use crate::environment::setup::Setup;
 use crate::interface::problem::Problem;
 use crate::interface::protocol::{ClusterView, QuorumGroup};
-use crate::interface::protocol::{Contract, Protocol};
+use crate::interface::protocol::{Contract, Load, Protocol};
 use crate::interface::workload::Workload;
-use crate::values::extras::Extras;
 use crate::values::id::NodeSet;
 
 /// An experiment with protocol `P`.
@@ -34,34 +33,18 @@ impl<P: Protocol> Experiment<P> {
         P::contract_for(&self.config, self.setup.cluster(), &self.load, &given)
     }
 
-    pub(crate) fn contract_with(&self, extras: &Extras) -> Contract {
-        let mut contract = self.contract();
-        P::refine_contract(&mut contract, self.setup.cluster(), extras);
-        contract
-    }
-
-    /// Returns the groups that need a quorum, as these nodes know them.
+    /// The groups that each need a quorum, while these nodes run under the load of their run.
     pub(crate) fn quorum_groups(
         &self,
-        nodes: (&NodeSet, &[&P]),
-        extras: &Extras,
-    ) -> Vec<QuorumGroup> {
-        self.view(nodes, extras, P::quorum_groups)
-    }
-
-    pub(crate) fn view<T>(
-        &self,
         (running, nodes): (&NodeSet, &[&P]),
-        extras: &Extras,
-        look: impl FnOnce(&ClusterView<'_, P>) -> T,
-    ) -> T {
-        let Self { config, workload, load, setup } = self;
-        look(&ClusterView {
+        load: &Load<P>,
+    ) -> Vec<QuorumGroup> {
+        let Self { config, workload, setup, .. } = self;
+        P::quorum_groups(&ClusterView {
             config,
-            extras,
             cluster: setup.cluster(),
             regions: &setup.network.regions,
-            changes_members: P::describe(config, extras).leaves_on_stop
+            changes_members: P::describe(config, setup.cluster()).leaves_on_stop
                 || setup.faults.iter().any(|spec| matches!(spec.fault, Fault::Members { .. })),
             load,
             given: &given::<P::Problem>(load, workload),

@@ -329,7 +329,12 @@ impl Fault {
             Self::Corrupt { target, conduct } => {
                 let against = conduct.iter().flat_map(|conduct| &conduct.against);
                 let against = against.flat_map(|against| against.0.clone());
-                target.0.iter().cloned().chain(against.filter(|it| !it.is_honest_half())).collect()
+                target
+                    .0
+                    .iter()
+                    .cloned()
+                    .chain(against.filter(|it| *it != Target::HonestHalf))
+                    .collect()
             }
             Self::SwizzleClog { target }
             | Self::Crash { target, .. }

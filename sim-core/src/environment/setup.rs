@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::environment::adversary::{AdversarySpec, AttackSpec};
 use crate::environment::fault::{CrashKeeps, Fault, FaultSpec};
+use crate::interface::process::Process;
 use crate::values::bytes;
 use crate::values::id::{Cluster, NodeId};
 use crate::values::latency::Latency;
@@ -68,6 +69,8 @@ pub struct Setup {
     pub judges: Checkers,
     /// Properties that are checked although the protocol does not promise them.
     pub check: Vec<String>,
+    /// The start-up and the connections of the nodes. A scenario has these keys under `[protocol]`.
+    pub process: Process,
 }
 
 /// Which checkers run.
@@ -106,6 +109,7 @@ impl Setup {
             mutant: None,
             judges: Checkers::All,
             check: Vec::new(),
+            process: Process::default(),
         }
     }
 

@@ -36,16 +36,10 @@ pub enum Target {
     /// The node whose event has set the fault off, or the one that comes so many places after it. The first node follows
     /// the last.
     Source(u32),
-}
-
-impl Target {
-    /// As the victims of a liar: half of the nodes that are honest when it is corrupted.
-    pub const HONEST_HALF: &str = "honest half";
-
-    /// The enum can get no further variant, so that target is a zone with a reserved name.
-    pub(crate) fn is_honest_half(&self) -> bool {
-        matches!(self, Self::Zone(name) if name == Self::HONEST_HALF)
-    }
+    /// The nodes with odd numbers. As the victims of a liar, they include clients on the network.
+    Odd,
+    /// Only as the victims of a liar: half of the nodes that are honest when it is corrupted.
+    HonestHalf,
 }
 
 impl FromStr for Target {
@@ -66,7 +60,8 @@ impl FromStr for Target {
                 Self::Source(places)
             }
             "region of leader" => Self::LeaderRegion,
-            Self::HONEST_HALF => Self::Zone(text.to_owned()),
+            "odd" => Self::Odd,
+            "honest half" => Self::HonestHalf,
             _ => match (text.strip_suffix(" random").map(str::parse), text.strip_prefix("zone ")) {
                 (Some(Ok(count)), _) => Self::Random(count),
                 (_, Some(zone)) => Self::Zone(zone.to_owned()),
@@ -91,7 +86,8 @@ impl fmt::Display for Target {
             Self::Followers => f.write_str("followers"),
             Self::Random(1) => f.write_str("random"),
             Self::Random(count) => write!(f, "{count} random"),
-            Self::Zone(zone) if self.is_honest_half() => f.write_str(zone),
+            Self::Odd => f.write_str("odd"),
+            Self::HonestHalf => f.write_str("honest half"),
             Self::Zone(zone) => write!(f, "zone {zone}"),
             Self::LeaderRegion => f.write_str("region of leader"),
             Self::Third => f.write_str("third"),
@@ -109,7 +105,7 @@ crate::text_notation!(
     Target,
     "a target, such as \"n0\" or \"leader\"",
     "Target of a fault.",
-    "^(leader|followers|([0-9]+ )?random|third|minority|(honest )?half|majority|all|n[0-9]+|zone .+|region of leader|source(\\+[0-9]+)?)$",
+    "^(leader|followers|([0-9]+ )?random|third|minority|(honest )?half|majority|all|odd|n[0-9]+|zone .+|region of leader|source(\\+[0-9]+)?)$",
     &["n0", "leader", "2 random", "minority", "zone eu"]
 );
 

@@ -21,7 +21,6 @@ use crate::interface::problem::{
 use crate::interface::stores::Store;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
-use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::packed::PackedVec;
 use crate::values::rng::{ChaCha, Stream, Streams};
@@ -193,7 +192,7 @@ impl Digests {
 impl<Pr: Problem> ProblemApplication<Pr> {
     /// An application whose promise is checked if `promise` names one, with the properties in `added`.
     pub(crate) fn new(
-        (load, extras): (&Pr::Load, &Extras),
+        load: &Pr::Load,
         cluster: Cluster,
         workload: &Workload,
         (promise, added): (Option<&Promise>, &[String]),
@@ -202,13 +201,12 @@ impl<Pr: Problem> ProblemApplication<Pr> {
     ) -> Self {
         let (_, operations) = workload.in_order();
         let mut given: Vec<Vec<_>> = Vec::new();
-        for ((op, operation), request) in operations.iter().zip(Pr::all_given(load, &operations)) {
+        for ((op, _), request) in operations.iter().zip(Pr::all_given(load, &operations)) {
             given.resize_with(given.len().max(op.client.0 as usize + 1), Vec::new);
-            // A stored run may have operations that are refused today.
-            given[op.client.0 as usize].extend(request.or_else(|_| Pr::given(operation)));
+            given[op.client.0 as usize].extend(request);
         }
         let mut given = given.into_iter();
-        let clients = Pr::clients_with(load, cluster, workload.clients, extras);
+        let clients = Pr::clients(load, cluster, workload.clients);
         let clients = clients.into_iter().zip(0..).map(|(client, number)| Requests {
             client,
             contents: streams.chacha(Stream::Application, number),
@@ -217,14 +215,14 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         });
         let mut application = match promise {
             Some(promise) => Self::with(
-                Pr::checkers_with(cluster, &promise.with(added, Pr::PROPERTIES), extras),
+                Pr::checkers(load, cluster, &promise.with(added, Pr::PROPERTIES)),
                 promise,
             ),
             None => Self::of_checkers(Vec::new()),
         };
         application.clients = Clients(clients.collect());
-        application.gauge = Pr::gauge_with(load, cluster, extras);
-        application.thinking = Pr::thinking_with(load, cluster, extras);
+        application.gauge = Pr::gauge(load, cluster);
+        application.thinking = Pr::thinking(load);
         application.history = keeps_history.then(Vec::new);
         application
     }
@@ -260,13 +258,10 @@ impl<Pr: Problem> ProblemApplication<Pr> {
     #[inline(never)]
     pub(crate) fn report(
         &self,
-        (load, extras): (&Pr::Load, &Extras),
+        load: &Pr::Load,
         cluster: Cluster,
-        seed: u64,
         minutes: Vec<Section>,
     ) -> Vec<Section> {
-        let key = Streams::new(seed).key(Stream::Load);
-        let load = &*Pr::drawn_with(load, cluster, key, &extras.for_seed(seed));
         let history = self.history.as_deref().unwrap_or_default();
         Pr::report(ReportInput { load, cluster, history, minutes })
     }

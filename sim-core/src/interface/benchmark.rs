@@ -8,7 +8,6 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::interface::workload::ClientsAt;
 use crate::values::bytes;
-use crate::values::extras::ExtraKeys;
 use crate::values::time::Duration;
 
 const LARGEST_PAYLOAD: u64 = 1 << 20;
@@ -23,7 +22,7 @@ const USUAL_WINDOW: u64 = 3 << 20;
 /// From two segments to the largest window that TCP can announce (RFC 7323).
 const WINDOWS: RangeInclusive<u64> = 4_000..=1 << 30;
 
-/// Keys of `[workload]`. A problem accepts them by listing [`KEYS`](Self::KEYS) in its `MORE_KEYS`, and lists
+/// Keys of `[workload]`. A problem accepts them by naming this group in its `GROUPS`, and lists
 /// [`steady::ALL`](crate::meaning::steady::ALL) last among its metrics.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -82,22 +81,6 @@ pub struct Benchmark {
 }
 
 impl Benchmark {
-    /// Its keys.
-    pub const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&[
-        "payload",
-        "warm_up",
-        "send_cost",
-        "kilobyte_cost",
-        "cores",
-        "client_batch",
-        "tcp",
-        "tcp_window",
-        "tcp_slow_start_after_idle",
-        "downlink",
-        "client_uplink",
-        "client_downlink",
-    ]);
-
     pub(crate) const NONE: Self = Self {
         payload: None,
         warm_up: None,

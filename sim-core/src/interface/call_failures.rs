@@ -4,7 +4,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::call_time::CallTime;
-use crate::values::extras::ExtraKeys;
 use crate::values::rng::{Draw, Key, Random as _, Ratio, Stream, Streams};
 use crate::values::time::{Duration, DurationRange};
 
@@ -14,8 +13,8 @@ const BRANCH: u64 = 0xca11;
 /// A call that fails so often is given up even without a limit. Its timeout is shorter than nearly all its attempts.
 const MOST_ATTEMPTS: u64 = 100_000;
 
-/// Keys of `[workload]` for model calls that fail. A problem accepts them by naming [`KEYS`](Self::KEYS) among its
-/// `MORE_KEYS`, and lists [`Described::FAILED_CALLS`](crate::meaning::Described::FAILED_CALLS) among its metrics.
+/// Keys of `[workload]` for model calls that fail. A problem accepts them by naming this group among its
+/// `GROUPS`, and lists [`Described::FAILED_CALLS`](crate::meaning::Described::FAILED_CALLS) among its metrics.
 #[derive(Clone, Default, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct CallFailures {
@@ -65,10 +64,6 @@ pub struct Failures {
 }
 
 impl CallFailures {
-    /// The keys `call_errors`, `call_hangs`, `call_timeout` and `call_retries`.
-    pub const KEYS: ExtraKeys =
-        ExtraKeys::of::<Self>(&["call_errors", "call_hangs", "call_timeout", "call_retries"]);
-
     /// The default of `call_retries`.
     pub const RETRIES: u32 = 2;
 

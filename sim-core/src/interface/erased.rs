@@ -13,6 +13,7 @@ use crate::checking::obligations::{Answers, Counts};
 use crate::checking::service::ServiceRecord;
 use crate::interface::batches::Batches;
 use crate::interface::coverage::CoverageMark;
+use crate::interface::groups::Groups;
 use crate::interface::machine::MachineEvent;
 use crate::interface::message::{DiskMark, Forger, Lie, Stored};
 use crate::interface::premises::Premises;
@@ -22,14 +23,13 @@ use crate::interface::quorum_group::QuorumGroup;
 use crate::interface::unsent::Unsent;
 use crate::interface::voters::{VoterChange, Voters};
 use crate::values::clock::{Clock, Sway};
-use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
 use crate::values::time::DurationRange;
 use crate::values::time::{Duration, Time};
 
 /// A message in the store of its protocol: its slot, and its kind as an index into
-/// [`Facts::messages`].
+/// [`HostFacts::messages`].
 ///
 /// Every message is given back once: handled or discarded. It is one word because it is read soon
 /// after it was written, and a processor is slow to read at once what was written in parts.
@@ -63,7 +63,7 @@ pub(crate) struct RecordId {
     /// Its place among all that the instance ever wrote, from 0. A crash takes back disk marks, but
     /// no index.
     pub(crate) index: u32,
-    /// Its kind, as an index into [`Facts::records`].
+    /// Its kind, as an index into [`HostFacts::records`].
     pub(crate) kind: u16,
 }
 
@@ -141,7 +141,8 @@ pub(crate) struct Common<'a> {
     pub(crate) mutant: Option<&'a str>,
     /// The nodes of each region.
     pub(crate) regions: &'a BTreeMap<String, Vec<NodeId>>,
-    pub(crate) extras: &'a Extras,
+    pub(crate) groups: &'a Groups,
+    pub(crate) seed: u64,
     /// Whether the node that is booting was on a machine that failed.
     pub(crate) has_lost_power: bool,
     /// The first instance that is the process of a voter, and the first after them.
@@ -227,12 +228,10 @@ pub(crate) type Described = (String, u64);
 
 /// What the kernel has to know of a protocol once.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Facts {
+pub(crate) struct HostFacts {
     /// The kinds of message and of record.
     pub(crate) messages: &'static [&'static str],
     pub(crate) records: &'static [&'static str],
-    /// From which kind of message on fingerprints have which other.
-    pub(crate) split_kinds: [usize; 2],
     pub(crate) clients_on_network: bool,
     pub(crate) marks: &'static [CoverageMark],
     pub(crate) metrics: &'static [Metric],
@@ -401,17 +400,13 @@ pub(crate) trait ErasedApplication {
 /// To the kernel a node is a memory that a crash takes, a disk that it leaves, and one function from
 /// inputs to actions.
 pub(crate) trait ErasedProtocol {
-    fn facts(&self, extras: &Extras) -> Facts;
+    fn facts(&self) -> HostFacts;
     /// The groups that need a quorum, as these nodes know them.
-    fn quorum_groups(
-        &self,
-        instances: &mut dyn Iterator<Item = InstanceId>,
-        extras: &Extras,
-    ) -> Vec<QuorumGroup>;
-    fn voters(&self, cluster: Cluster) -> Option<Voters>;
+    fn quorum_groups(&self, instances: &mut dyn Iterator<Item = InstanceId>) -> Vec<QuorumGroup>;
+    fn voters(&self) -> Option<Voters>;
     fn is_for_voter(&self, message: MessageId) -> bool;
     /// The number that a request shares with those that need the same nodes.
-    fn replica_group(&self, op: OpId, cluster: Cluster, extras: &Extras) -> Option<u32>;
+    fn replica_group(&self, op: OpId, cluster: Cluster) -> Option<u32>;
 
     /// Boots an instance from what its disk holds; the instance may be new.
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>);
@@ -464,8 +459,6 @@ pub(crate) trait ErasedProtocol {
 
     fn messages(&mut self) -> &mut dyn ErasedMessages;
     fn application(&mut self) -> &mut dyn ErasedApplication;
-    /// The task that is due, if this timer serves several.
-    fn timer_purpose(&self, instance: InstanceId, timer: TimerId) -> Option<String>;
     /// The words are left out, and empty, where only the digest is needed: a text can be long.
     fn describe(&self, subject: Subject, in_words: bool) -> Described;
 }

@@ -4,7 +4,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::interface::workload::Workload;
-use crate::values::extras::ExtraKeys;
 use crate::values::time::Duration;
 
 /// The key of `[workload]` by which clients give up.
@@ -37,9 +36,6 @@ enum Word {
 }
 
 impl GivingUp {
-    /// The key `fail_after`.
-    pub const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["fail_after"]);
-
     /// Returns whether clients fail requests at all.
     pub const fn is_set(&self) -> bool {
         !matches!(self.fail_after, None | Some(Written::Word(Word::Never)))

@@ -28,7 +28,7 @@ pub enum MachineFault {
     Stop,
 }
 
-/// What [`on_machine`](crate::protocol::Protocol::on_machine) hears.
+/// What a machine [hears](crate::protocol::Notice::Machine) of faults.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum MachineEvent {

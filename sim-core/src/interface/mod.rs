@@ -10,6 +10,7 @@ pub mod call_time;
 pub mod call_failures;
 pub mod providers;
 pub mod giving_up;
+pub mod groups;
 pub mod process;
 pub mod machine;
 pub mod model_calls;

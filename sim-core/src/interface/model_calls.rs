@@ -4,11 +4,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::call_time::CallTime;
-use crate::values::extras::ExtraKeys;
 use crate::values::time::DurationRange;
 
 /// Keys of `[workload]` for the time and the cost of model calls. A problem accepts them by naming
-/// [`KEYS`](Self::KEYS) as its `EXTRA_KEYS`, and lists [`Described::PRICE`](crate::meaning::Described::PRICE) after its own
+/// this group among its `GROUPS`, and lists [`Described::PRICE`](crate::meaning::Described::PRICE) after its own
 /// among its metrics. If there are fewer clients than entries in a list, the agents take turns at the clients.
 #[derive(Clone, Default, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -26,9 +25,6 @@ pub struct ModelCalls {
 }
 
 impl ModelCalls {
-    /// The keys `thinking`, `tokens` and `price`.
-    pub const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["thinking", "tokens", "price"]);
-
     /// From the fastest to the slowest call of an agent; `None` if calls take no time.
     pub fn time_of(&self, agent: usize) -> Option<DurationRange> {
         self.thinking_of(agent).map(CallTime::span)

@@ -6,7 +6,6 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::interface::workload;
-use crate::values::extras::ExtraKeys;
 use crate::values::id::{ClientId, Cluster, NodeId};
 
 /// The key of `[workload]` that places the clients. Every problem has it.
@@ -48,9 +47,6 @@ pub(crate) enum Rule {
 }
 
 impl Placement {
-    /// The key `client_placement`.
-    pub const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["client_placement"]);
-
     pub(crate) const fn rule(&self) -> Option<Rule> {
         match self.client_placement {
             Some(Written::Rule(rule)) => Some(rule),

@@ -19,11 +19,11 @@ use crate::checking::history::Entry;
 use crate::checking::meaning::Column;
 use crate::checking::meaning::{About, Meaning};
 use crate::checking::report::Section;
+use crate::interface::groups::{Group, Groups};
 use crate::interface::workload::{GivenOperation, Workload};
-use crate::values::extras::{ExtraKeys, Extras};
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::packed::Packing;
-use crate::values::rng::{ChaCha, Key};
+use crate::values::rng::{ChaCha, Key, Stream, Streams};
 use crate::values::time::{Duration, DurationRange, Time};
 
 /// A problem that protocols solve: its requests, indications, workload and properties.
@@ -47,7 +47,7 @@ pub trait Problem: Sized + Send + 'static {
     }
     /// Returns the load of one run, with the random choices that all clients share. Each client
     /// makes its own choices itself.
-    fn drawn<'a>(load: &'a Self::Load, _cluster: Cluster, _key: Key) -> Cow<'a, Self::Load> {
+    fn drawn<'a>(load: &'a Self::Load, _run: &Run<'_>) -> Cow<'a, Self::Load> {
         Cow::Borrowed(load)
     }
     /// Returns a client, which makes the requests.
@@ -76,63 +76,23 @@ pub trait Problem: Sized + Send + 'static {
     /// Whether given operations can have a consistency level.
     const HAS_LEVELS: bool = false;
 
-    /// Keys of `[workload]` that came after [`Load`](Self::Load) was released.
-    const EXTRA_KEYS: Option<ExtraKeys> = None;
+    /// The groups of keys that its `[workload]` has beside the general ones and [`Load`](Self::Load).
+    const GROUPS: &'static [Group] = &[];
 
     /// The inverse of [`given`](Self::given), without time and client, so that a load can be shrunk request by request.
     fn as_given(_op: OpId, _request: &Self::Request) -> GivenOperation {
         GivenOperation { action: "request".to_owned(), ..GivenOperation::default() }
     }
 
-    /// Further sets of such keys, like [`Benchmark::KEYS`](crate::benchmark::Benchmark::KEYS).
-    const MORE_KEYS: &'static [ExtraKeys] = &[];
-
-    /// The [clients](Self::client) of a run, for those that depend on additional keys or share a table.
-    fn clients_with(
-        load: &Self::Load,
-        cluster: Cluster,
-        count: u32,
-        _extras: &Extras,
-    ) -> Vec<Box<dyn Client<Self>>> {
+    /// The [clients](Self::client) of a run, for those that share a table.
+    fn clients(load: &Self::Load, cluster: Cluster, count: u32) -> Vec<Box<dyn Client<Self>>> {
         (0..count).map(|client| Self::client(load, cluster, ClientId(client))).collect()
-    }
-
-    /// The same as [`load_error`](Self::load_error), for problems that have [`EXTRA_KEYS`](Self::EXTRA_KEYS).
-    fn load_error_with(
-        load: &Self::Load,
-        cluster: Cluster,
-        _extras: &Extras,
-    ) -> Option<(&'static str, String)> {
-        Self::load_error(load, cluster)
-    }
-
-    /// The same as [`gauge`](Self::gauge), for measurements that depend on the edition or on additional keys.
-    fn gauge_with(
-        load: &Self::Load,
-        cluster: Cluster,
-        _extras: &Extras,
-    ) -> Option<ProblemGauge<Self>> {
-        Self::gauge(load, cluster)
-    }
-    /// The same as [`drawn`](Self::drawn), for loads that depend on additional keys.
-    fn drawn_with<'a>(
-        load: &'a Self::Load,
-        cluster: Cluster,
-        key: Key,
-        _extras: &Extras,
-    ) -> Cow<'a, Self::Load> {
-        Self::drawn(load, cluster, key)
     }
 
     /// Returns how long each agent thinks before its first request, by client. Those that are not listed go by
     /// `ready_after`.
-    fn thinking(_cluster: Cluster, _extras: &Extras) -> Vec<DurationRange> {
+    fn thinking(_load: &Self::Load) -> Vec<DurationRange> {
         Vec::new()
-    }
-
-    /// The same, for times that depend on the load of the run.
-    fn thinking_with(_load: &Self::Load, cluster: Cluster, extras: &Extras) -> Vec<DurationRange> {
-        Self::thinking(cluster, extras)
     }
 
     /// Returns how many [payloads](crate::protocol::Protocol::PAYLOADS) a request carries to a node.
@@ -146,7 +106,7 @@ pub trait Problem: Sized + Send + 'static {
     }
 
     /// Returns the columns for this load.
-    fn columns(_load: &Self::Load, _extras: &Extras) -> &'static [Column] {
+    fn columns(_load: &Self::Load) -> &'static [Column] {
         Self::COLUMNS
     }
 
@@ -185,16 +145,8 @@ pub trait Problem: Sized + Send + 'static {
     ) -> Vec<Property<Self::Request, Self::Indication>>;
     /// Returns the same checkers as one value. A [`Chain`](crate::checker_set::Chain) of them is faster than
     /// the list, where they are many and each does little.
-    fn checkers(cluster: Cluster, promise: &Promise) -> ProblemCheckers<Self> {
+    fn checkers(_load: &Self::Load, cluster: Cluster, promise: &Promise) -> ProblemCheckers<Self> {
         Box::new(Self::properties(cluster, promise))
-    }
-    /// The same, for checkers that need what the protocol has [shared](Extras::share).
-    fn checkers_with(
-        cluster: Cluster,
-        promise: &Promise,
-        _extras: &Extras,
-    ) -> ProblemCheckers<Self> {
-        Self::checkers(cluster, promise)
     }
     /// Metrics of the problem.
     const METRICS: &'static [Metric] = &[];
@@ -216,6 +168,26 @@ pub trait Problem: Sized + Send + 'static {
     /// a report.
     fn report(_run: ReportInput<'_, Self>) -> Vec<Section> {
         Vec::new()
+    }
+}
+
+/// What the load of one run is drawn from.
+#[derive(Clone, Copy, Debug)]
+pub struct Run<'a> {
+    /// The nodes.
+    pub cluster: Cluster,
+    /// The seed, which can select a recorded case.
+    pub seed: u64,
+    /// The source of the load's random choices.
+    pub key: Key,
+    /// The settings of the problem's [groups](Problem::GROUPS).
+    pub groups: &'a Groups,
+}
+
+impl<'a> Run<'a> {
+    /// Returns the run with this seed.
+    pub fn new(cluster: Cluster, seed: u64, groups: &'a Groups) -> Self {
+        Self { cluster, seed, key: Streams::new(seed).key(Stream::Load), groups }
     }
 }
 

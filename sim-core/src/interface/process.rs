@@ -3,13 +3,12 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::values::extras::ExtraKeys;
 use crate::values::settings::ConfigError;
 use crate::values::time::Duration;
 
 /// The keys of `[protocol]` that every protocol with [processes](crate::protocol::Traits::has_processes) has.
 // Keys without a value are not written out, so that stored scenarios keep their text.
-#[derive(Clone, Copy, Default, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Process {
     /// Time from the restart of a node until it takes part; meanwhile it refuses connections. Default: 0.
@@ -28,10 +27,6 @@ pub struct Process {
 }
 
 impl Process {
-    /// The names of its keys.
-    pub const NAMES: &[&str] = &["start_up", "peer_timeout", "dial_timeout"];
-    pub(crate) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(Self::NAMES);
-
     /// Returns the time that a restart takes.
     pub fn start_up(&self) -> Duration {
         self.start_up.unwrap_or_default()

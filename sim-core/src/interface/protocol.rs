@@ -14,28 +14,26 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use schemars::JsonSchema;
-use serde::{Serialize, de::DeserializeOwned};
-
 use crate::checking::checker::Monitor;
 use crate::checking::history::Entry;
 use crate::checking::report::Section;
+use crate::environment::setup::Setup;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::machine::MachineEvent;
 use crate::interface::message::{Message, Record};
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::rising::{Readings, RisingNumber};
-use crate::values::extras::{ExtraKeys, Extras};
 use crate::values::id::{Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::Ratio;
+use crate::values::section::Section as Keys;
 pub use crate::values::settings::ConfigError;
 use crate::values::time::Duration;
 
 use self::audit::{RestartCheck, StepCheck};
 pub use self::context::Context;
 pub(crate) use self::context::Stores;
-pub use self::description::{Description, TimerPurpose};
+pub use self::description::{Description, Fetched, ReplicaGroup};
 pub use self::traits::Traits;
 pub use crate::interface::message::{DiskMark, Stored};
 pub use crate::interface::premises::Premises;
@@ -51,9 +49,6 @@ pub type Load<P> = <<P as Protocol>::Problem as Problem>::Load;
 
 /// History of a run of `P`.
 pub type History<P> = Vec<Entry<Request<P>, Indication<P>>>;
-
-/// See [`Protocol::FETCHED`]. The arguments are the state of a receiver, its identity, and the message.
-pub type Fetched<P> = fn(&P, NodeId, &<P as Protocol>::Message) -> Vec<<P as Protocol>::Message>;
 
 /// A protocol, as the state machine of one node.
 ///
@@ -84,15 +79,10 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     const RISING: &'static [RisingNumber] = &[];
     /// What sets it apart from most protocols, with any configuration.
     const TRAITS: Traits = Traits::USUAL;
-    /// Keys of `[protocol]` that came after [`Config`](Self::Config) was released. A node reads them with
-    /// [`Context::extras`].
-    const EXTRA_KEYS: Option<ExtraKeys> = None;
-    /// Further sets of such keys.
-    const MORE_KEYS: &'static [ExtraKeys] = &[];
     /// The problem that the protocol solves.
     type Problem: Problem;
     /// The protocol's keys in the `[protocol]` of a scenario.
-    type Config: DeserializeOwned + Serialize + JsonSchema + Clone + Debug + Default + Send + Sync;
+    type Config: Keys;
     /// Messages between nodes.
     type Message: Message;
     /// The names of the timers. A name has at most one timer running; setting it again re-arms it.
@@ -101,28 +91,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     type Record: Record;
     /// The monitor of the protocol's invariants.
     type Monitor: Monitor<Self>;
-
-    /// Returns the voters of the controller, unless they stand apart from the nodes.
-    fn voters(_config: &Self::Config, _cluster: Cluster) -> Option<Voters> {
-        None
-    }
-
-    /// Handles, at the controller, what a fault has done to its [voters](Self::voters).
-    fn on_voters(&mut self, _change: VoterChange, _ctx: &mut Context<'_, Self>) {}
-
-    /// Returns whether a message is for the [voter's process](Voters::as_processes) beside its receiver.
-    fn is_for_voter(_message: &Self::Message) -> bool {
-        false
-    }
-
-    /// Says whether a leader has a write in its log or its state. With it, the kernel checks
-    /// [`NO_LOST_WRITE`](crate::durability::NO_LOST_WRITE) and counts the lost writes.
-    const HAS_WRITE: Option<fn(&Self, OpId) -> bool> = None;
-
-    /// Whether such a machine carries out `disk-full` and `disk-fail` itself. Otherwise they crash it.
-    fn returns_disk_errors(_config: &Self::Config) -> bool {
-        Self::TRAITS.is_machine
-    }
 
     /// Whether its log format tells a torn record from one that was damaged after its sync.
     ///
@@ -136,14 +104,10 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// `payload` to [`Message::bytes`].
     const PAYLOADS: Option<fn(&Self::Message) -> usize> = None;
 
-    /// For a protocol whose messages name some data by its digest on the wire, although they hold it in memory: returns
-    /// the messages with the data that this receiver lacks. They are not delivered, but their size is added to the message's.
-    const FETCHED: Option<Fetched<Self>> = None;
-
     /// Returns the guaranteed properties and their assumptions.
     fn contract(config: &Self::Config, cluster: Cluster) -> Contract;
     /// Returns what else the simulator should know of this configuration. Most protocols keep the default.
-    fn describe(_config: &Self::Config, _extras: &Extras) -> Description<Self> {
+    fn describe(_config: &Self::Config, _cluster: Cluster) -> Description<Self> {
         Description::default()
     }
     /// Returns the contract for a workload, where requests ask for other guarantees than the
@@ -156,11 +120,9 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     ) -> Contract {
         Self::contract(config, cluster)
     }
-    /// Adjusts that contract to the [additional keys](Self::EXTRA_KEYS).
-    fn refine_contract(_contract: &mut Contract, _cluster: Cluster, _extras: &Extras) {}
 
-    /// [Shares](Extras::share) what is fixed for a whole run and follows from its seed, such as the tokens of a ring.
-    fn prepare(_view: &ClusterView<'_, Self>, _extras: &mut Extras) {}
+    /// Adds to the load of a run what follows from its seed, and what nodes and checkers share: the tokens of a ring, say.
+    fn prepare(_config: &Self::Config, _setup: &Setup, _seed: u64, _load: &mut Load<Self>) {}
 
     /// Returns the groups that each need a quorum for liveness, where the number in the contract does not
     /// tell: the current voters, say, or the replicas of a region. Empty if that number holds throughout.
@@ -168,48 +130,9 @@ pub trait Protocol: Sized + Debug + Send + 'static {
         Vec::new()
     }
 
-    /// Returns a number that a request shares with those that need the same nodes; `None` if all requests do. A fault
-    /// can stop one such group while the others are answered, so each has an outage of its own.
-    fn replica_group(
-        _config: &Self::Config,
-        _cluster: Cluster,
-        _request: &Request<Self>,
-    ) -> Option<u32> {
-        None
-    }
-
-    /// The same, where it depends on additional keys.
-    fn replica_group_with(
-        config: &Self::Config,
-        cluster: Cluster,
-        request: &Request<Self>,
-        _extras: &Extras,
-    ) -> Option<u32> {
-        Self::replica_group(config, cluster, request)
-    }
-
-    /// Returns the fewest nodes of the cluster that can serve a request, if one number says that.
-    fn quorum_size(_config: &Self::Config, _cluster: Cluster) -> Option<u32> {
-        None
-    }
-
     /// Returns the errors of this configuration for this cluster, each with the key in question.
     fn config_errors(_config: &Self::Config, _cluster: Cluster) -> Vec<ConfigError> {
         Vec::new()
-    }
-    /// Returns the errors of the [additional keys](Self::EXTRA_KEYS) with this configuration.
-    fn extra_errors(_config: &Self::Config, _extras: &Extras) -> Vec<ConfigError> {
-        Vec::new()
-    }
-    /// Returns both kinds of error, for a protocol whose additional keys can make a configuration valid.
-    fn config_errors_with(
-        config: &Self::Config,
-        cluster: Cluster,
-        extras: &Extras,
-    ) -> Vec<ConfigError> {
-        let mut errors = Self::config_errors(config, cluster);
-        errors.extend(Self::extra_errors(config, extras));
-        errors
     }
     /// Returns the error of a workload that this configuration does not support, as a key of
     /// `[workload]` and the reason; such a scenario is not run.
@@ -236,9 +159,6 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     /// each restart. For attacks that go beyond changing messages; by default the node runs on as
     /// before.
     fn on_corrupted(&mut self, _ctx: &mut Context<'_, Self>) {}
-    /// Handles an operator's wish that `node` joins the cluster or leaves it. Every node that is up
-    /// hears it, and again after each restart.
-    fn on_member_change(&mut self, _node: NodeId, _joins: bool, _ctx: &mut Context<'_, Self>) {}
     /// Handles that the link to `peer` is whole again, after a partition or a restart of the peer. Only protocols
     /// that assume [links in order](Premises::in_order) hear this, as those have connections.
     fn on_reconnect(&mut self, _peer: NodeId, _ctx: &mut Context<'_, Self>) {}
@@ -253,8 +173,8 @@ pub trait Protocol: Sized + Debug + Send + 'static {
         ctx.exit();
     }
 
-    /// Handles news of a fault, if the node [is a machine](Traits::is_machine).
-    fn on_machine(&mut self, _event: MachineEvent, _ctx: &mut Context<'_, Self>) {}
+    /// Handles news of a fault that concerns only some protocols, as their [`TRAITS`](Self::TRAITS) say.
+    fn on_notice(&mut self, _notice: Notice, _ctx: &mut Context<'_, Self>) {}
 
     /// Returns the protocol's sections for the report of a run, from the correct nodes that are up
     /// at its end.
@@ -289,13 +209,29 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     fn monitor(config: &Self::Config, cluster: Cluster) -> Self::Monitor;
 }
 
+/// News of a fault, for [`Protocol::on_notice`].
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub enum Notice {
+    /// An operator wishes that a node joins the cluster or leaves it. Every node that is up hears it, and again after
+    /// each restart.
+    Member {
+        /// That node.
+        node: NodeId,
+        /// Whether it joins.
+        joins: bool,
+    },
+    /// The controller hears what a fault has done to its [voters](Description::voters).
+    Voters(VoterChange),
+    /// A node that [is a machine](Traits::is_machine) hears what happens to it.
+    Machine(MachineEvent),
+}
+
 /// What the quorum groups of a protocol follow from.
 #[non_exhaustive]
 pub struct ClusterView<'a, P: Protocol> {
     /// The configuration.
     pub config: &'a P::Config,
-    /// The additional settings.
-    pub extras: &'a Extras,
     /// All nodes.
     pub cluster: Cluster,
     /// The nodes of each region.

@@ -11,14 +11,13 @@ use serde::{Deserialize, Serialize};
 pub use self::rate_limit::RateLimit;
 pub use self::traffic::{Attempt, Call, CallResult, Served, Traffic};
 use crate::interface::call_failures::CallFailures;
-use crate::values::extras::ExtraKeys;
 use crate::values::time::{Duration, Time};
 
 /// The pause between attempts doubles at most so many times.
 const DOUBLINGS: u64 = 6;
 
-/// Keys of `[workload]` for providers and retries. A problem accepts them by naming [`KEYS`](Self::KEYS) among its
-/// `MORE_KEYS`, beside those of [`CallFailures`]. They apply to closed loops.
+/// Keys of `[workload]` for providers and retries. A problem accepts them by naming this group among its
+/// `GROUPS`, beside those of [`CallFailures`]. They apply to closed loops.
 #[derive(Clone, Default, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
@@ -74,24 +73,6 @@ pub struct Providers {
 }
 
 impl Providers {
-    /// The names of its keys.
-    pub const NAMES: &[&str] = &[
-        "provider",
-        "rate_limit",
-        "rate_limits",
-        "token_limit",
-        "token_limits",
-        "obeys_retry_after",
-        "provider_down",
-        "down_at",
-        "down_for",
-        "call_backoff",
-        "call_jitter",
-    ];
-
-    /// Its keys.
-    pub const KEYS: ExtraKeys = ExtraKeys::of::<Self>(Self::NAMES);
-
     /// The value of `provider_down` for all providers.
     pub const ALL: &str = "all";
 

@@ -36,7 +36,7 @@ pub trait SimpleProtocol: Clone + Debug + Default + Hash + Send + 'static {
     fn contract(cluster: Cluster) -> Contract {
         let safety = Assumptions::CRASH_RECOVERY;
         let liveness = Assumptions { faulty: cluster.minority(), ..safety };
-        // That property needs `Protocol::HAS_WRITE`.
+        // That property needs `Description::has_write`.
         let checked =
             Self::Problem::PROPERTIES.iter().copied().filter(|name| *name != NO_LOST_WRITE);
         Contract { promise: Promise(checked.collect()), safety, liveness }

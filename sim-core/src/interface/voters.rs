@@ -49,7 +49,7 @@ impl Voters {
     /// Returns the same voters as second processes on their machines, each with its own state, timers and disk.
     ///
     /// Such a process has the identity of its node, and [knows](crate::protocol::Context::is_voter) what it is. It gets the
-    /// messages that are [meant for it](crate::protocol::Protocol::is_for_voter). It closes a connection after a silence of
+    /// messages that are [meant for it](crate::protocol::Description::is_for_voter). It closes a connection after a silence of
     /// `timeout`, and gives each attempt to dial `dial_timeout`, which must be above zero.
     #[must_use]
     pub fn as_processes(self, timeout: Duration, dial_timeout: Duration) -> Self {

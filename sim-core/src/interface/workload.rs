@@ -11,6 +11,7 @@ use std::str::FromStr;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::interface::groups::Groups;
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::notation::decimal;
 use crate::values::order::Order as _;
@@ -206,8 +207,11 @@ impl GivenOperation {
 macro_rules! pace {
     ($($(#[$attribute:meta])* $key:ident: $type:ty,)*) => {
         /// Workload of the clients: their number, rate, timeout and retries.
-        #[derive(Clone, PartialEq, Eq, Debug, Serialize, JsonSchema)]
+        #[derive(Clone, Debug, Serialize, JsonSchema)]
         pub struct Workload {
+            /// The keys that only some problems have.
+            #[serde(skip)]
+            pub groups: Groups,
             $($(#[$attribute])* pub $key: $type,)*
         }
 
@@ -224,7 +228,7 @@ macro_rules! pace {
 
             /// Returns the workload with these keys overridden.
             pub fn over(self, base: Workload) -> Workload {
-                Workload { $($key: self.$key.unwrap_or(base.$key)),* }
+                Workload { groups: base.groups, $($key: self.$key.unwrap_or(base.$key)),* }
             }
         }
     };
@@ -303,8 +307,9 @@ impl Pace {
 impl Workload {
     /// Returns a workload in which each client makes one request at the start, and retries at its
     /// node every second until it is answered.
-    pub const fn once(clients: u32) -> Self {
+    pub fn once(clients: u32) -> Self {
         Self {
+            groups: Groups::default(),
             clients,
             rate: None,
             arrivals: Arrivals::Even,
@@ -325,7 +330,7 @@ impl Workload {
 
     /// Returns an open loop with Poisson arrivals at this rate during the whole run; clients retry
     /// at their node every second.
-    pub const fn open(clients: u32, rate: Rate) -> Self {
+    pub fn open(clients: u32, rate: Rate) -> Self {
         let mut workload = Self::once(clients);
         workload.rate = Some(rate);
         workload.arrivals = Arrivals::Poisson;
@@ -396,7 +401,10 @@ mod tests {
         let (base, rate) = (Workload::once(3), Some(Rate::per_second(200)));
         let pace = |settings: &Settings| settings.read::<Pace>().expect("keys of the pace");
         let expected = Workload { rate, requests: Some(7), ..base.clone() };
-        assert_eq!(pace(&keys).over(base.clone()), expected);
-        assert_eq!(pace(&Settings::empty()).over(base.clone()), base);
+        assert_eq!(serde_json::json!(pace(&keys).over(base.clone())), serde_json::json!(expected));
+        assert_eq!(
+            serde_json::json!(pace(&Settings::empty()).over(base.clone())),
+            serde_json::json!(base)
+        );
     }
 }

@@ -5,8 +5,7 @@
 
 use std::borrow::Cow;
 use std::fmt;
-
-use serde::Deserialize as _;
+use std::sync::Arc;
 
 use crate::checking::checker::{Monitor, Violation};
 use crate::checking::report::Section;
@@ -15,15 +14,14 @@ use crate::environment::fault::{Fault, FaultSpec};
 use crate::environment::setup::{Checkers, Setup};
 use crate::interface::application::{Clients, ProblemApplication};
 use crate::interface::erased::Audited;
-use crate::interface::erased::TimerId;
 use crate::interface::erased::{
-    Action, Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, Facts, Input,
+    Action, Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, HostFacts, Input,
     MadeStep, MessageId, RecordId, Subject,
 };
 use crate::interface::message::{Message as _, Record as _, Stored};
-use crate::interface::problem::{Answer, Problem, Promise};
+use crate::interface::problem::{Answer, Problem, Promise, Run};
 use crate::interface::protocol::audit::{Answered, RestartCheck, StepCheck};
-use crate::interface::protocol::{Context, Contract, Protocol, Stores};
+use crate::interface::protocol::{Context, Contract, Description, Load, Notice, Protocol, Stores};
 use crate::interface::quorum_group::QuorumGroup;
 use crate::interface::rising::RisingWatch;
 use crate::interface::stores::MessageStore;
@@ -31,15 +29,16 @@ use crate::interface::stores::Store;
 use crate::interface::voters::Voters;
 use crate::interface::workload::Workload;
 use crate::values::digest::Digest;
-use crate::values::extras::Extras;
 use crate::values::id::{Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
-use crate::values::rng::{Stream, Streams};
+use crate::values::rng::Streams;
+use crate::values::section::Section as _;
 
 /// All nodes of one run of a protocol, and what uses them.
 pub(crate) struct ProtocolHost<'a, P: Protocol> {
     /// `None` in a test cluster.
     experiment: Option<&'a Experiment<P>>,
     config: Cow<'a, P::Config>,
+    description: Description<P>,
     /// The settings that faults deploy, with their places in the schedule.
     deployed: Vec<(usize, P::Config)>,
     /// By instance: which of these it runs with, from 1. Empty before the first deployment.
@@ -90,14 +89,11 @@ pub(crate) fn deployments(
 
 /// An experiment without the types of its protocol.
 pub(crate) trait ErasedExperiment {
-    fn parts(&self, extras: &Extras) -> (&Setup, &Workload, Contract);
-    /// The additional settings of one run, with what its nodes share.
-    fn prepare(&self, extras: &Extras, seed: u64) -> Extras;
+    fn parts(&self) -> (&Setup, &Workload, Contract);
     /// Hands the nodes of a seed to `run`. If that returns the corrupt nodes, the run is reported.
     fn host(
         &self,
         promise: &Promise,
-        extras: &Extras,
         seed: u64,
         keeps_history: bool,
         run: &mut dyn FnMut(&mut dyn ErasedProtocol) -> Option<NodeSet>,
@@ -105,14 +101,8 @@ pub(crate) trait ErasedExperiment {
 }
 
 impl<P: Protocol> ErasedExperiment for Experiment<P> {
-    fn parts(&self, extras: &Extras) -> (&Setup, &Workload, Contract) {
-        (&self.setup, &self.workload, self.contract_with(extras))
-    }
-
-    fn prepare(&self, extras: &Extras, seed: u64) -> Extras {
-        let mut of_run = extras.for_seed(seed);
-        self.view((&NodeSet::EMPTY, &[]), extras, |view| P::prepare(view, &mut of_run));
-        of_run
+    fn parts(&self) -> (&Setup, &Workload, Contract) {
+        (&self.setup, &self.workload, self.contract())
     }
 
     // Crates that name a built-in protocol then share its copy, with all that it calls, and compile no other.
@@ -120,12 +110,11 @@ impl<P: Protocol> ErasedExperiment for Experiment<P> {
     fn host(
         &self,
         promise: &Promise,
-        extras: &Extras,
         seed: u64,
         keeps_history: bool,
         run: &mut dyn FnMut(&mut dyn ErasedProtocol) -> Option<NodeSet>,
     ) -> Vec<Section> {
-        let mut host = ProtocolHost::new(self, promise, extras, seed, keeps_history);
+        let mut host = ProtocolHost::new(self, promise, seed, keeps_history);
         let Some(corrupt) = run(&mut host) else { return Vec::new() };
         let (cluster, mut survivors) = (self.setup.cluster(), Vec::new());
         for node in cluster.nodes() {
@@ -137,24 +126,8 @@ impl<P: Protocol> ErasedExperiment for Experiment<P> {
             }
         }
         let minutes = P::report(&self.config, cluster, &survivors);
-        host.application.report((&self.load, extras), cluster, seed, minutes)
+        host.application.report(&host.stores.load, cluster, minutes)
     }
-}
-
-/// The application of the run with this seed.
-#[inline(never)]
-fn application<Pr: Problem>(
-    (setup, workload, load): (&Setup, &Workload, &Pr::Load),
-    promise: &Promise,
-    extras: &Extras,
-    seed: u64,
-    keeps_history: bool,
-) -> ProblemApplication<Pr> {
-    let (cluster, streams) = (setup.cluster(), Streams::new(seed));
-    let extras = &extras.for_seed(seed);
-    let load = &*Pr::drawn_with(load, cluster, streams.key(Stream::Load), extras);
-    let promise = ((setup.judges != Checkers::None).then_some(promise), &setup.check[..]);
-    ProblemApplication::new((load, extras), cluster, workload, promise, &streams, keeps_history)
 }
 
 impl<'a, P: Protocol> ProtocolHost<'a, P> {
@@ -162,19 +135,24 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
     pub(crate) fn new(
         experiment: &'a Experiment<P>,
         promise: &Promise,
-        extras: &Extras,
         seed: u64,
         keeps_history: bool,
     ) -> Self {
         let Experiment { config, workload, load, setup } = experiment;
+        let (cluster, streams) = (setup.cluster(), Streams::new(seed));
+        let run = Run::new(cluster, seed, &workload.groups);
+        let mut load = P::Problem::drawn(load, &run).into_owned();
+        P::prepare(config, setup, seed, &mut load);
+
+        let promise = ((setup.judges != Checkers::None).then_some(promise), &setup.check[..]);
         let application =
-            application((setup, workload, load), promise, extras, seed, keeps_history);
-        let monitor = (setup.judges == Checkers::All).then(|| P::monitor(config, setup.cluster()));
-        let mut host = Self::with(Cow::Borrowed(config), application, monitor);
+            ProblemApplication::new(&load, cluster, workload, promise, &streams, keeps_history);
+        let monitor = (setup.judges == Checkers::All).then(|| P::monitor(config, cluster));
+        let mut host = Self::with(Cow::Borrowed(config), cluster, load, application, monitor);
         host.experiment = Some(experiment);
-        host.stores.messages = MessageStore::with_payload(extras.settings(), P::PAYLOADS);
+        host.stores.messages = MessageStore::with_payload(workload.groups.benchmark, P::PAYLOADS);
         deployments(config, &setup.faults, &mut |fault, settings| {
-            host.deployed.push((fault, P::Config::deserialize(settings)?));
+            host.deployed.push((fault, P::Config::of_json(settings)?));
             Ok(())
         });
         // A large world would take a third more if this grew by doubling.
@@ -185,16 +163,19 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
 
     pub(crate) fn with(
         config: Cow<'a, P::Config>,
+        cluster: Cluster,
+        load: Load<P>,
         application: ProblemApplication<P::Problem>,
         monitor: Option<P::Monitor>,
     ) -> Self {
         Self {
             experiment: None,
+            description: P::describe(&config, cluster),
             config,
             deployed: Vec::new(),
             versions: Vec::new(),
             states: Vec::new(),
-            stores: Stores::new(),
+            stores: Stores::new(Arc::new(load)),
             application,
             monitor,
             rising: RisingWatch::default(),
@@ -246,14 +227,11 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
 }
 
 impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
-    fn facts(&self, extras: &Extras) -> Facts {
-        let description = P::describe(&self.config, extras);
-        Facts {
+    fn facts(&self) -> HostFacts {
+        let description = &self.description;
+        HostFacts {
             messages: P::Message::KINDS,
             records: P::Record::KINDS,
-            split_kinds: description.split_kinds.map_or([usize::MAX, 0], |names| {
-                names.map(|name| crate::interface::message::index_of(name, P::Message::KINDS))
-            }),
             clients_on_network: P::TRAITS.clients_on_network,
             marks: P::MARKS,
             metrics: P::Problem::METRICS,
@@ -261,7 +239,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             detects_disk_loss: P::TRAITS.detects_disk_loss,
             deploys_gracefully: description.deploys_gracefully,
             is_machine: P::TRAITS.is_machine,
-            returns_disk_errors: P::returns_disk_errors(&self.config),
+            returns_disk_errors: description.returns_disk_errors,
             clients_keep_connections: description.clients_keep_connections,
             leaves_on_stop: description.leaves_on_stop,
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),
@@ -276,18 +254,23 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             rotates_leader: P::TRAITS.rotates_leader,
             has_controller: P::TRAITS.has_controller,
             needs_true_time: P::TRAITS.needs_true_time,
-            knows_writes: P::HAS_WRITE.is_some(),
-            fetches: P::FETCHED.is_some(),
+            knows_writes: description.has_write.is_some(),
+            fetches: description.fetched.is_some(),
             clients_reach_both_sides: description.clients_reach_both_sides,
         }
     }
 
     fn has_write(&self, instance: InstanceId, op: OpId) -> bool {
-        P::HAS_WRITE.zip(self.state(instance)).is_some_and(|(has, state)| has(state, op))
+        self.description
+            .has_write
+            .zip(self.state(instance))
+            .is_some_and(|(has, state)| has(state, op))
     }
 
     fn fetched_bytes(&self, receiver: NodeId, message: MessageId) -> u32 {
-        let (Some(fetched), Some(state)) = (P::FETCHED, self.state(InstanceId(receiver.0))) else {
+        let (Some(fetched), Some(state)) =
+            (self.description.fetched, self.state(InstanceId(receiver.0)))
+        else {
             return 0;
         };
 
@@ -296,23 +279,20 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         lacking.iter().map(|it| messages.size(it)).fold(0, u32::saturating_add)
     }
 
-    fn replica_group(&self, op: OpId, cluster: Cluster, extras: &Extras) -> Option<u32> {
-        P::replica_group_with(&self.config, cluster, self.application.clients.request(op), extras)
+    fn replica_group(&self, op: OpId, cluster: Cluster) -> Option<u32> {
+        let request = self.application.clients.request(op);
+        (self.description.replica_group)(&self.config, cluster, &self.stores.load, request)
     }
 
-    fn voters(&self, cluster: Cluster) -> Option<Voters> {
-        P::voters(&self.config, cluster)
+    fn voters(&self) -> Option<Voters> {
+        self.description.voters.clone()
     }
 
     fn is_for_voter(&self, message: MessageId) -> bool {
-        P::is_for_voter(self.stores.messages.get(message))
+        (self.description.is_for_voter)(self.stores.messages.get(message))
     }
 
-    fn quorum_groups(
-        &self,
-        instances: &mut dyn Iterator<Item = InstanceId>,
-        extras: &Extras,
-    ) -> Vec<QuorumGroup> {
+    fn quorum_groups(&self, instances: &mut dyn Iterator<Item = InstanceId>) -> Vec<QuorumGroup> {
         let Some(experiment) = self.experiment else { return Vec::new() };
         let (mut running, mut states) = (NodeSet::EMPTY, Vec::new());
         for instance in instances {
@@ -322,7 +302,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
                 running.insert(NodeId(instance.0));
             }
         }
-        experiment.quorum_groups((&running, &states), extras)
+        experiment.quorum_groups((&running, &states), &self.stores.load)
     }
 
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>) {
@@ -353,11 +333,11 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             Input::Durable(mark) => state.on_durable(mark, ctx),
             Input::Corrupted => state.on_corrupted(ctx),
             Input::Refused(peer) => state.on_refused(peer, ctx),
-            Input::Voters(change) => state.on_voters(change, ctx),
-            Input::Machine(event) => state.on_machine(event, ctx),
+            Input::Voters(change) => state.on_notice(Notice::Voters(change), ctx),
+            Input::Machine(event) => state.on_notice(Notice::Machine(event), ctx),
             Input::Stop => state.on_stop(ctx),
             Input::Reconnected(peer) => state.on_reconnect(peer, ctx),
-            Input::Member(node, joins) => state.on_member_change(node, joins, ctx),
+            Input::Member(node, joins) => state.on_notice(Notice::Member { node, joins }, ctx),
         });
     }
 
@@ -414,7 +394,8 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
                 needed,
                 actions,
             };
-            let (stores, indications) = (&mut Stores::new(), &mut Store::new());
+            let (stores, indications) =
+                (&mut Stores::new(Arc::clone(&self.stores.load)), &mut Store::new());
             P::boot(
                 &self.stores.records.read(instance, disk),
                 &mut Context { call, config, stores, indications },
@@ -519,11 +500,6 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
 
     fn describe_state(&self, instance: InstanceId) -> Option<String> {
         Some(words(true, self.state(instance)?))
-    }
-
-    fn timer_purpose(&self, instance: InstanceId, timer: TimerId) -> Option<String> {
-        let purpose = P::describe(&self.config, &Extras::NONE).timer_purpose?;
-        purpose(self.state(instance)?, self.stores.timers.name(timer))
     }
 
     fn describe(&self, subject: Subject, in_words: bool) -> Described {

@@ -397,6 +397,9 @@ impl<'a> Nemesis<'a> {
                     chosen.extend(view.source.map(|node| NodeId((node.0 + places % n) % n)));
                 }
                 Target::All => chosen.extend(replicas.nodes()),
+                Target::Odd => chosen.extend(replicas.nodes().skip(1).step_by(2)),
+                // The corruption of a node resolves it, and any other fault is refused with it.
+                Target::HonestHalf => {}
             }
         }
         chosen

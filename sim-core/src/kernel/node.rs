@@ -29,6 +29,8 @@ pub(crate) struct NodeFaults {
     pub(crate) work: Duration,
     /// What waits for the processor, in order.
     pub(crate) backlog: VecDeque<Input>,
+    /// The timers in it that were neither cancelled nor restarted since they fired.
+    pub(crate) fired: Vec<TimerId>,
     /// Whether the processor is at work on the front of the backlog.
     pub(crate) at_work: bool,
     /// When the processor is free, and when the network interface.
@@ -46,12 +48,25 @@ pub(crate) struct NodeFaults {
     pub(crate) is_refusing: bool,
 }
 
+impl NodeFaults {
+    /// Takes the front of the backlog. It gives nothing to handle if that is a timer which is no longer wanted.
+    pub(crate) fn next_input(&mut self) -> Option<Input> {
+        let input = self.backlog.pop_front()?;
+        if let Input::Timer(timer) = input {
+            let place = self.fired.iter().position(|fired| *fired == timer)?;
+            self.fired.swap_remove(place);
+        }
+        Some(input)
+    }
+}
+
 impl Default for NodeFaults {
     fn default() -> Self {
         Self {
             pauses: 0,
             work: Duration::ZERO,
             backlog: VecDeque::new(),
+            fired: Vec::new(),
             at_work: false,
             processor_free: Time::ZERO,
             interface_free: Time::ZERO,
@@ -258,6 +273,14 @@ impl Node {
     pub(crate) fn node_faults(&mut self) -> &mut NodeFaults {
         self.has_faults = true;
         self.faults.get_or_insert_default()
+    }
+
+    /// Keeps a timer that has fired, and waits in the backlog, from being handled.
+    #[inline]
+    pub(crate) fn forget_fired(&mut self, timer: TimerId) {
+        if self.has_faults {
+            self.node_faults().fired.retain(|fired| *fired != timer);
+        }
     }
 
     pub(crate) const fn is_up(&self) -> bool {

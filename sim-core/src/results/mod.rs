@@ -2,6 +2,7 @@
 
 pub mod exploration;
 pub mod milestone;
+pub(crate) mod observed;
 pub mod outcome;
 pub mod places;
 pub mod trace;

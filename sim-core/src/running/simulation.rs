@@ -5,100 +5,62 @@
 
 use crate::checking::checker::{Class, Monitor};
 use crate::checking::gauge::{Curve, Metric};
-use crate::checking::harm::{Figure, Harm};
 use crate::checking::history;
-use crate::checking::meaning::Column;
 use crate::checking::meaning::{About, Meaning};
 use crate::checking::report::Section;
 use crate::environment::experiment::Experiment;
 use crate::environment::fault::Exit;
 use crate::environment::known::{Known, unknown_names};
 use crate::environment::setup::{MAX_CLIENTS, Setup};
-use crate::interface::benchmark::Benchmark;
 use crate::interface::coverage::CoverageMark;
-use crate::interface::giving_up::GivingUp;
+use crate::interface::groups::Groups;
 use crate::interface::machine::Programs;
 use crate::interface::message::{Message as _, Record as _};
-use crate::interface::pacing::Pacing;
-use crate::interface::placement::Placement;
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::process::Process;
-use crate::interface::protocol::{Contract, History, Mutant, Premises, Preset, Protocol};
+use crate::interface::protocol::{Contract, History, Mutant, Preset, Protocol};
 use crate::interface::rising::RisingNumber;
 use crate::interface::workload::{GivenOperation, Pace, Workload};
 use crate::kernel::host::deployments;
 use crate::kernel::world::runs;
 use crate::results::exploration::{Bounds, Position};
-use crate::results::milestone::Milestones;
 use crate::results::outcome::Outcome;
 use crate::results::trace::{NodeState, StepSink, Struck, Trace};
 use crate::values::bounds;
-use crate::values::digest::Digest;
-use crate::values::extras::{ExtraKeys, Extras};
-use crate::values::id::{NodeId, NodeSet};
+use crate::values::id::NodeSet;
 use crate::values::schema::{JsonSchema as _, Schema, SchemaGenerator};
+use crate::values::section::{Part, Section as _, add_properties, read_parts};
 use crate::values::settings::{ConfigError, Settings, SettingsError, SettingsErrorKind};
 use crate::values::time::{Duration, Time};
-use serde::Deserialize as _;
-use serde_json::{Map, Value as Json};
+use serde_json::Value as Json;
 use std::collections::BTreeSet;
 use std::ops::Range;
+
+pub use super::facts::Facts;
+pub use crate::results::observed::{Observed, Watch};
 
 /// The most errors of given operations that are shown at once.
 const MOST_OPERATION_ERRORS: usize = 3;
 
 /// An experiment that can be run with any seed.
 pub trait Simulation: Send + Sync {
-    /// Runs the experiment. Never fails or panics: errors are part of the outcome.
-    fn run(&self, seed: u64) -> Outcome;
-    /// Runs the experiment, and also returns the number of all its events. [`Outcome::events`] leaves out those after
-    /// the measured part.
-    fn run_counted(&self, seed: u64) -> (Outcome, u64) {
-        let outcome = self.run(seed);
-        let events = outcome.events;
-        (outcome, events)
+    /// Runs the experiment, and keeps what is asked for. Never fails or panics: errors are part of the outcome.
+    fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed;
+    /// Runs the experiment, and keeps only its outcome.
+    fn run(&self, seed: u64) -> Outcome {
+        self.observe(seed, Watch::Outcome).outcome
     }
-
-    /// The same, and also returns the [milestones](crate::milestone) of the run; none if it cannot keep them.
-    fn run_with_milestones(&self, seed: u64) -> (Outcome, u64, Milestones) {
-        let (outcome, events) = self.run_counted(seed);
-        (outcome, events, Milestones::default())
-    }
-
-    /// Returns how many times the processor time of an event of Raft one of its events takes, roughly.
-    fn event_cost(&self) -> u64 {
-        self.slowness()
-    }
-
     /// Runs the experiment, and also returns the trace.
-    fn trace(&self, seed: u64) -> (Outcome, Trace);
-    /// Runs the experiment, and hands the trace to a sink while it is made. Also returns [`Trace::schedule`].
-    /// The outcome is meaningless if the sink [was done](StepSink::is_done) before the end.
-    fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
-        let (outcome, trace) = self.trace(seed);
-        (outcome, trace.replay(sink))
+    fn trace(&self, seed: u64) -> (Outcome, Trace) {
+        let Observed { outcome, trace, .. } = self.observe(seed, Watch::Trace);
+        (outcome, trace)
     }
+
+    // Only an experiment whose nodes are state machines in Rust answers all of these.
+
     /// Runs the experiment. Returns the states of the nodes that took part in these events, after each.
     fn states(&self, _seed: u64, _events: Range<u64>) -> Vec<NodeState> {
         Vec::new()
-    }
-    /// Runs the experiment, and also returns the trace and the report; the report is empty for
-    /// problems without one.
-    fn report(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-        let (outcome, trace) = self.trace(seed);
-        (outcome, trace, Vec::new())
-    }
-    /// The same without the trace, which takes much memory where values are long.
-    fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {
-        let (outcome, _, sections) = self.report(seed);
-        (outcome, sections)
-    }
-    /// Runs the experiment, and also returns a digest of all that was said, asked and answered in it.
-    fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
-        let (outcome, trace) = self.trace(seed);
-        let said: Vec<_> =
-            trace.steps.iter().map(|step| (step.event, step.value, &step.what)).collect();
-        (outcome, Digest::of(&said))
     }
     /// Runs the experiment. Returns the shortest horizon with which liveness could be judged, if the
     /// faults end.
@@ -109,7 +71,6 @@ pub trait Simulation: Send + Sync {
     fn operations(&self, _seed: u64) -> Vec<GivenOperation> {
         Vec::new()
     }
-
     /// Follows an order of choices, and says what may come after it; `None` if this cannot be done.
     fn explore(&self, _seed: u64, _order: &[u16], _bounds: Bounds) -> Option<Position> {
         None
@@ -118,93 +79,25 @@ pub trait Simulation: Send + Sync {
     fn words_of_order(&self, _seed: u64, _order: &[u16], _bounds: Bounds) -> Vec<String> {
         Vec::new()
     }
+
     /// Returns the protocol's configuration, with all defaults.
     fn config(&self) -> &dyn erased_serde::Serialize;
     /// Returns the general settings of the workload, with all defaults.
     fn workload(&self) -> &Workload;
     /// Returns the problem's own settings of the workload, with all defaults.
     fn load(&self) -> &dyn erased_serde::Serialize;
+    /// Returns the set-up: network, faults, disks, clocks and limits.
+    fn setup(&self) -> &Setup;
     /// Returns the guaranteed properties and their assumptions.
     fn contract(&self) -> Contract;
+    /// Returns what else is known of it without a run.
+    fn facts(&self) -> Facts;
 
     /// Returns whether the contract's number of faulty nodes tells when liveness holds. Otherwise
     /// [quorum groups](Protocol::quorum_groups) do.
     fn has_fixed_tolerance(&self) -> bool {
         true
     }
-    /// Returns [how the protocol paces its leaders](crate::protocol::Description::pacing).
-    fn pacing(&self) -> Option<Pacing> {
-        None
-    }
-    /// Returns the kinds of message that [`Outcome::messages_seen`] refers to; `None` for those of its [`Entry`].
-    fn message_kinds(&self) -> Option<&'static [&'static str]> {
-        None
-    }
-    /// Returns [what is charged as a signature](crate::protocol::Description::signing).
-    fn signing(&self) -> Option<&'static str> {
-        None
-    }
-
-    /// Returns the [controller](crate::protocol::Traits::has_controller). What [`Entry::build`] returns does not count it in
-    /// [`setup`](Self::setup).
-    fn controller(&self) -> Option<NodeId> {
-        None
-    }
-
-    /// Returns the [size of a quorum](Protocol::quorum_size).
-    fn quorum_size(&self) -> Option<u32> {
-        None
-    }
-    /// Returns the [timeout that follows from the settings](crate::protocol::Description::implied_timeout).
-    fn implied_timeout(&self) -> Option<Duration> {
-        None
-    }
-    /// Returns whether a node that is stopped [hands anything over](crate::protocol::Traits::hands_over).
-    fn hands_over(&self) -> bool {
-        false
-    }
-    /// Returns the [largest cluster](crate::protocol::Traits::most_nodes) that is known to fit into memory.
-    fn most_nodes(&self) -> u32 {
-        u32::MAX
-    }
-    /// Returns what safety assumes of wall clocks and of the time of requests.
-    fn premises(&self) -> Premises {
-        Premises::default()
-    }
-    /// Whether two runs of one seed are meant to be the same; those in real time are not.
-    fn is_repeatable(&self) -> bool {
-        true
-    }
-
-    /// Returns how many times as long an event takes as in a protocol in Rust, for budgets in events.
-    fn slowness(&self) -> u64 {
-        1
-    }
-
-    /// Returns what else it can do if its nodes are machines that execute real programs.
-    #[doc(hidden)]
-    fn programs(&self) -> Option<&dyn Programs> {
-        None
-    }
-
-    /// Returns the set-up: network, faults, disks, clocks and limits.
-    fn setup(&self) -> &Setup;
-
-    /// Returns the columns that the problem declares.
-    fn columns(&self) -> &'static [Column] {
-        &[]
-    }
-
-    /// Returns the harms that the problem declares.
-    fn harms(&self) -> &'static [Harm] {
-        &[]
-    }
-
-    /// Returns the figures that the problem declares.
-    fn figures(&self) -> &'static [Figure] {
-        &[]
-    }
-
     /// Returns the properties of the problem that are about liveness.
     fn liveness(&self) -> Vec<&'static str> {
         Vec::new()
@@ -212,6 +105,32 @@ pub trait Simulation: Send + Sync {
     /// Returns the configuration errors, without running anything.
     fn config_errors(&self) -> Vec<ConfigError> {
         Vec::new()
+    }
+    /// Returns what else it can do if its nodes are machines that execute real programs.
+    #[doc(hidden)]
+    fn programs(&self) -> Option<&dyn Programs> {
+        None
+    }
+}
+
+/// Short forms of [`observe`](Simulation::observe).
+impl dyn Simulation + '_ {
+    /// Returns the outcome, and what the schedule did. See [`Watch::Stream`].
+    pub fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
+        let Observed { outcome, trace, .. } = self.observe(seed, Watch::Stream(sink));
+        (outcome, trace.schedule)
+    }
+
+    /// Returns the outcome and the report.
+    pub fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {
+        let Observed { outcome, sections, .. } = self.observe(seed, Watch::Sections);
+        (outcome, sections)
+    }
+
+    /// Returns the outcome, and the digest of [`Watch::Contents`].
+    pub fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
+        let Observed { outcome, contents, .. } = self.observe(seed, Watch::Contents);
+        (outcome, contents)
     }
 }
 
@@ -301,11 +220,11 @@ impl Entry {
                     config.insert("x-controller".to_owned(), true.into());
                 }
                 let mut load = <P::Problem as Problem>::Load::json_schema(generator);
-                for keys in load_keys::<P::Problem>() {
-                    load = ExtraKeys::describe(Some(keys), load, generator);
+                for part in Groups::default().parts(P::Problem::GROUPS) {
+                    add_properties(&mut load, part.schema(generator));
                 }
-                for keys in protocol_keys::<P>() {
-                    config = ExtraKeys::describe(Some(keys), config, generator);
+                if P::TRAITS.has_processes {
+                    add_properties(&mut config, Process::json_schema(generator));
                 }
                 [config, load]
             },
@@ -314,49 +233,29 @@ impl Entry {
     }
 }
 
-/// An experiment that was built from settings: with its additional keys.
-struct Configured<P: Protocol> {
+/// An experiment that was built from settings.
+struct Built<P: Protocol> {
     experiment: Experiment<P>,
-    extras: Extras,
-    /// All keys of the protocol and of the problem's load, where there are additional ones.
-    config: Option<Json>,
-    load: Option<Json>,
+    /// All keys of `[protocol]`, and those of `[workload]` but the general ones, whichever struct has them.
+    config: Json,
+    load: Json,
     /// The set-up as it was given, if the experiment has one more node.
     without_controller: Option<Box<Setup>>,
 }
 
-impl<P: Protocol> Configured<P> {
-    const fn experiment(&self) -> &Experiment<P> {
-        &self.experiment
-    }
-
-    fn extras(&self) -> Extras {
-        self.extras.clone()
-    }
-}
-
 impl<P: Protocol> Experiment<P> {
-    const fn experiment(&self) -> &Self {
-        self
-    }
-
-    fn extras(&self) -> Extras {
-        Extras::NONE
-    }
-
     // Crates that name a built-in protocol then share one copy.
     #[inline(never)]
-    fn errors(&self, extras: &Extras) -> Vec<ConfigError> {
+    fn errors(&self) -> Vec<ConfigError> {
         let cluster = self.setup.cluster();
         let lasts =
             self.workload.until.unwrap_or(self.setup.horizon).saturating_sub(self.workload.start);
-        let wrong_load = P::Problem::load_error_with(&self.load, cluster, extras)
+        let Groups { benchmark, giving_up, placement, .. } = &self.workload.groups;
+        let wrong_load = P::Problem::load_error(&self.load, cluster)
             .or_else(|| P::load_error(&self.config, &self.load))
-            .or_else(|| {
-                extras.settings::<Benchmark>().error(lasts, P::PAYLOADS.is_some(), &self.config)
-            })
-            .or_else(|| extras.get::<GivingUp>()?.error(&self.workload))
-            .or_else(|| extras.get::<Placement>()?.error(&self.setup, self.workload.clients));
+            .or_else(|| benchmark.error(lasts, P::PAYLOADS.is_some(), &self.config))
+            .or_else(|| giving_up.error(&self.workload))
+            .or_else(|| placement.error(&self.setup, self.workload.clients));
         let known = Known {
             protocol: P::NAME,
             messages: P::Message::KINDS,
@@ -365,8 +264,8 @@ impl<P: Protocol> Experiment<P> {
             changes_members: P::TRAITS.changes_members,
         };
         let Self { config, workload, load, setup } = self;
-        let mut own = P::config_errors_with(config, cluster, extras);
-        own.extend(extras.get::<Process>().and_then(Process::error));
+        let mut own = P::config_errors(config, cluster);
+        own.extend(setup.process.error());
         let protocol = [own, bounds::violated(config)];
         let mut errors = config_errors(setup, workload, protocol, wrong_load, &known);
         errors.extend(setup.overlapping_groups());
@@ -383,7 +282,7 @@ impl<P: Protocol> Experiment<P> {
             }
         }
         check_deployments(config, setup, &mut errors, &|settings| {
-            Ok(P::config_errors(&P::Config::deserialize(settings)?, cluster))
+            Ok(P::config_errors(&P::Config::of_json(settings)?, cluster))
         });
         check_operations::<P::Problem>((setup, workload, load), &mut errors, &|request| {
             P::request_error(config, request)
@@ -392,178 +291,129 @@ impl<P: Protocol> Experiment<P> {
     }
 }
 
-/// The methods of [`Simulation`] that follow from `self.experiment()` and `self.extras()`.
-macro_rules! simulate {
-    () => {
-        fn run(&self, seed: u64) -> Outcome {
-            runs::run((self.experiment(), &self.extras()), seed)
-        }
-
-        fn run_counted(&self, seed: u64) -> (Outcome, u64) {
-            runs::run_counted((self.experiment(), &self.extras()), seed)
-        }
-
-        fn run_with_milestones(&self, seed: u64) -> (Outcome, u64, Milestones) {
-            runs::milestones((self.experiment(), &self.extras()), seed)
-        }
-
-        fn event_cost(&self) -> u64 {
-            P::TRAITS.event_cost.max(1).into()
-        }
-
-        fn trace(&self, seed: u64) -> (Outcome, Trace) {
-            runs::trace((self.experiment(), &self.extras()), seed)
-        }
-
-        fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
-            runs::stream((self.experiment(), &self.extras()), seed, sink)
-        }
-
-        fn states(&self, seed: u64, events: Range<u64>) -> Vec<NodeState> {
-            runs::states((self.experiment(), &self.extras()), seed, events)
-        }
-
-        fn explore(&self, seed: u64, order: &[u16], bounds: Bounds) -> Option<Position> {
-            Some(runs::explore((self.experiment(), &self.extras()), (seed, order, bounds)))
-        }
-
-        fn words_of_order(&self, seed: u64, order: &[u16], bounds: Bounds) -> Vec<String> {
-            runs::words_of_order((self.experiment(), &self.extras()), (seed, order, bounds))
-        }
-
-        fn operations(&self, seed: u64) -> Vec<GivenOperation> {
-            let (outcome, history) = runs::history(self.experiment(), &self.extras(), seed);
-            operations::<P::Problem>(&history, outcome.ended)
-        }
-
-        fn horizon_needed(&self, seed: u64) -> Option<Duration> {
-            runs::horizon_needed((self.experiment(), &self.extras()), seed)
-        }
-
-        fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
-            runs::run_with_contents((self.experiment(), &self.extras()), seed)
-        }
-
-        fn report(&self, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-            runs::report((self.experiment(), &self.extras()), seed)
-        }
-
-        fn sections(&self, seed: u64) -> (Outcome, Vec<Section>) {
-            runs::sections((self.experiment(), &self.extras()), seed)
-        }
-
-        fn workload(&self) -> &Workload {
-            &self.experiment().workload
-        }
-
-        fn contract(&self) -> Contract {
-            self.experiment().contract_with(&self.extras())
-        }
-
-        fn has_fixed_tolerance(&self) -> bool {
-            self.experiment()
-                .quorum_groups((&NodeSet::EMPTY, &[]), &self.extras())
-                .iter()
-                .all(|group| group.is_refinement)
-        }
-
-        fn quorum_size(&self) -> Option<u32> {
-            P::quorum_size(&self.experiment().config, self.experiment().setup.cluster())
-        }
-
-        fn implied_timeout(&self) -> Option<Duration> {
-            P::describe(&self.experiment().config, &self.extras()).implied_timeout
-        }
-
-        fn pacing(&self) -> Option<Pacing> {
-            P::describe(&self.experiment().config, &self.extras()).pacing
-        }
-
-        fn message_kinds(&self) -> Option<&'static [&'static str]> {
-            Some(P::Message::KINDS)
-        }
-
-        fn signing(&self) -> Option<&'static str> {
-            P::describe(&self.experiment().config, &self.extras()).signing
-        }
-
-        fn hands_over(&self) -> bool {
-            P::TRAITS.hands_over
-        }
-
-        fn most_nodes(&self) -> u32 {
-            P::TRAITS.most_nodes
-        }
-
-        fn premises(&self) -> Premises {
-            P::describe(&self.experiment().config, &self.extras()).premises
-        }
-
-        fn controller(&self) -> Option<NodeId> {
-            P::TRAITS
-                .has_controller
-                .then(|| NodeId(self.experiment().setup.nodes.saturating_sub(1)))
-        }
-
-        fn columns(&self) -> &'static [Column] {
-            match P::Problem::columns(&self.experiment().load, &self.extras()) {
-                [rest @ .., last] if P::TRAITS.rotates_leader && last.metric == "failover_ms" => {
-                    rest
-                }
-                all if P::TRAITS.rotates_leader => {
-                    all.strip_suffix(&Column::OF_LEADERS).unwrap_or(all)
-                }
-                all => all,
-            }
-        }
-
-        fn harms(&self) -> &'static [Harm] {
-            P::Problem::HARMS
-        }
-
-        fn figures(&self) -> &'static [Figure] {
-            P::Problem::FIGURES
-        }
-
-        fn liveness(&self) -> Vec<&'static str> {
-            liveness::<P::Problem>(self.setup())
-        }
-
-        fn config_errors(&self) -> Vec<ConfigError> {
-            self.experiment().errors(&self.extras())
-        }
-    };
-}
-
 impl<P: Protocol> Simulation for Experiment<P> {
-    simulate!();
+    fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed {
+        runs::observe(self, seed, watch)
+    }
 
-    fn setup(&self) -> &Setup {
-        &self.setup
+    fn states(&self, seed: u64, events: Range<u64>) -> Vec<NodeState> {
+        runs::states(self, seed, events)
+    }
+
+    fn horizon_needed(&self, seed: u64) -> Option<Duration> {
+        runs::horizon_needed(self, seed)
+    }
+
+    fn operations(&self, seed: u64) -> Vec<GivenOperation> {
+        let (outcome, history) = runs::history(self, seed);
+        operations::<P::Problem>(&history, outcome.ended)
+    }
+
+    fn explore(&self, seed: u64, order: &[u16], bounds: Bounds) -> Option<Position> {
+        Some(runs::explore(self, (seed, order, bounds)))
+    }
+
+    fn words_of_order(&self, seed: u64, order: &[u16], bounds: Bounds) -> Vec<String> {
+        runs::words_of_order(self, (seed, order, bounds))
     }
 
     fn config(&self) -> &dyn erased_serde::Serialize {
         &self.config
     }
 
+    fn workload(&self) -> &Workload {
+        &self.workload
+    }
+
     fn load(&self) -> &dyn erased_serde::Serialize {
         &self.load
     }
+
+    fn setup(&self) -> &Setup {
+        &self.setup
+    }
+
+    fn contract(&self) -> Contract {
+        self.contract()
+    }
+
+    fn facts(&self) -> Facts {
+        Facts::of(self)
+    }
+
+    fn has_fixed_tolerance(&self) -> bool {
+        let groups = self.quorum_groups((&NodeSet::EMPTY, &[]), &self.load);
+        groups.iter().all(|group| group.is_refinement)
+    }
+
+    fn liveness(&self) -> Vec<&'static str> {
+        liveness::<P::Problem>(&self.setup)
+    }
+
+    fn config_errors(&self) -> Vec<ConfigError> {
+        self.errors()
+    }
 }
 
-impl<P: Protocol> Simulation for Configured<P> {
-    simulate!();
+impl<P: Protocol> Simulation for Built<P> {
+    fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed {
+        self.experiment.observe(seed, watch)
+    }
+
+    fn states(&self, seed: u64, events: Range<u64>) -> Vec<NodeState> {
+        self.experiment.states(seed, events)
+    }
+
+    fn horizon_needed(&self, seed: u64) -> Option<Duration> {
+        self.experiment.horizon_needed(seed)
+    }
+
+    fn operations(&self, seed: u64) -> Vec<GivenOperation> {
+        self.experiment.operations(seed)
+    }
+
+    fn explore(&self, seed: u64, order: &[u16], bounds: Bounds) -> Option<Position> {
+        self.experiment.explore(seed, order, bounds)
+    }
+
+    fn words_of_order(&self, seed: u64, order: &[u16], bounds: Bounds) -> Vec<String> {
+        self.experiment.words_of_order(seed, order, bounds)
+    }
+
+    fn config(&self) -> &dyn erased_serde::Serialize {
+        &self.config
+    }
+
+    fn workload(&self) -> &Workload {
+        &self.experiment.workload
+    }
+
+    fn load(&self) -> &dyn erased_serde::Serialize {
+        &self.load
+    }
 
     fn setup(&self) -> &Setup {
         self.without_controller.as_deref().unwrap_or(&self.experiment.setup)
     }
 
-    fn config(&self) -> &dyn erased_serde::Serialize {
-        self.config.as_ref().map_or(&self.experiment.config, |all| all)
+    fn contract(&self) -> Contract {
+        self.experiment.contract()
     }
 
-    fn load(&self) -> &dyn erased_serde::Serialize {
-        self.load.as_ref().map_or(&self.experiment.load, |all| all)
+    fn facts(&self) -> Facts {
+        self.experiment.facts()
+    }
+
+    fn has_fixed_tolerance(&self) -> bool {
+        self.experiment.has_fixed_tolerance()
+    }
+
+    fn liveness(&self) -> Vec<&'static str> {
+        self.experiment.liveness()
+    }
+
+    fn config_errors(&self) -> Vec<ConfigError> {
+        self.experiment.errors()
     }
 }
 
@@ -700,7 +550,7 @@ fn wrong_operations(
 
 /// Runs the experiment. Returns the history too, so that other checkers can evaluate it.
 pub fn history<P: Protocol>(experiment: &Experiment<P>, seed: u64) -> (Outcome, History<P>) {
-    runs::history(experiment, &experiment.extras(), seed)
+    runs::history(experiment, seed)
 }
 
 fn build<P: Protocol>(
@@ -708,57 +558,43 @@ fn build<P: Protocol>(
     workload: &Settings,
     mut setup: Setup,
 ) -> Result<Box<dyn Simulation>, SettingsError> {
+    let mut process = setup.process;
+    let mut of_process: Vec<&mut dyn Part> = Vec::new();
+    if P::TRAITS.has_processes {
+        of_process.push(&mut process);
+    }
+    let config = read_parts(protocol, &mut of_process, P::Config::read)
+        .map_err(|error| error.under("protocol"))?;
+    let all_config = merged(&config, &of_process);
+    setup.process = process;
+
     let without_controller = P::TRAITS.has_controller.then(|| Box::new(setup.clone()));
     setup.nodes = setup.nodes.saturating_add(P::TRAITS.has_controller.into());
-    let mut extras = Extras::NONE;
-    let suggest = |error, keys| ExtraKeys::suggest(Some(keys), error);
-    let in_protocol = |error| protocol_keys::<P>().fold(error, suggest).under("protocol");
-    let (mut protocol, mut more_config) = (protocol.clone(), Map::new());
-    for keys in protocol_keys::<P>() {
-        let (others, more) = extras.take(Some(keys), &protocol).map_err(in_protocol)?;
-        protocol = others;
-        more_config.extend(more);
-    }
-    let mut experiment = Experiment::<P>::new(protocol.read().map_err(in_protocol)?, setup);
+    let mut experiment = Experiment::<P>::new(config, setup);
     let Experiment { workload: general, load, setup, .. } = &mut experiment;
     if let Some(replicas) = &without_controller {
         *general = P::Problem::workload(replicas.cluster());
     }
-    let mut more_load = Map::new();
+
+    let mut groups = general.groups.clone();
+    let mut parts = groups.parts(P::Problem::GROUPS);
     read_workload(workload, setup, P::TRAITS.clients_on_network, general, &mut |own| {
-        let mut own = own.clone();
-        for keys in load_keys::<P::Problem>() {
-            let (others, more) = extras.take(Some(keys), &own)?;
-            own = others;
-            more_load.extend(more);
-        }
-        *load = own.read().map_err(|error| load_keys::<P::Problem>().fold(error, suggest))?;
-        Ok(())
+        read_parts(own, &mut parts, Settings::read).map(|read| *load = read)
     })?;
-    let (config, load) =
-        (merged(&experiment.config, more_config), merged(&experiment.load, more_load));
-    Ok(Box::new(Configured { experiment, extras, config, load, without_controller }))
+    let load = merged(load, &parts);
+    general.groups = groups;
+    Ok(Box::new(Built { experiment, config: all_config, load, without_controller }))
 }
 
-fn protocol_keys<P: Protocol>() -> impl Iterator<Item = ExtraKeys> {
-    P::EXTRA_KEYS
-        .into_iter()
-        .chain(P::MORE_KEYS.iter().copied())
-        .chain(P::TRAITS.has_processes.then_some(Process::KEYS))
-}
-
-fn load_keys<Pr: Problem>() -> impl Iterator<Item = ExtraKeys> {
-    Pr::EXTRA_KEYS.into_iter().chain(Pr::MORE_KEYS.iter().copied()).chain([Placement::KEYS])
-}
-
-/// Settings together with additional ones; `None` if there are none.
-fn merged(settings: &dyn erased_serde::Serialize, more: Map<String, Json>) -> Option<Json> {
-    if more.is_empty() {
-        return None;
+/// The keys of a section: those of its own struct, and those of its other parts.
+fn merged(own: &dyn erased_serde::Serialize, parts: &[&mut dyn Part]) -> Json {
+    let mut all = serde_json::to_value(own).unwrap_or_default();
+    for part in parts {
+        if let (Json::Object(all), Json::Object(more)) = (&mut all, part.resolved()) {
+            all.extend(more);
+        }
     }
-    let mut all = serde_json::to_value(settings).ok()?;
-    all.as_object_mut()?.extend(more);
-    Some(all)
+    all
 }
 
 /// Reads the general keys of `[workload]` over their defaults, and has the others read.

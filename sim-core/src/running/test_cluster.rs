@@ -8,6 +8,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
+use std::sync::LazyLock;
 
 use crate::checking::checker::{End, Violation};
 use crate::checking::history::Event;
@@ -15,14 +16,15 @@ use crate::interface::application::ProblemApplication;
 use crate::interface::erased::{
     Action, Call, Common, ErasedApplication as _, ErasedProtocol as _, Moment, RecordId,
 };
+use crate::interface::groups::Groups;
 use crate::interface::message::Forger;
 use crate::interface::problem::Problem;
+use crate::interface::protocol::Notice;
 use crate::interface::protocol::{
     Context, DiskMark, Effect, Indication, Protocol, Request, Stored,
 };
 use crate::kernel::host::ProtocolHost;
 use crate::values::clock::Clock;
-use crate::values::extras::Extras;
 use crate::values::id::{Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::{Draw, Stream, Streams};
 use crate::values::time::{Duration, Time};
@@ -113,12 +115,19 @@ impl<P: Protocol> TestCluster<P> {
         let application = ProblemApplication::of_checkers(properties);
         let config = Cow::Owned(config);
         let mut test = Self {
-            host: ProtocolHost::with(config, application, Some(monitor)),
+            host: ProtocolHost::with(
+                config,
+                cluster,
+                Default::default(),
+                application,
+                Some(monitor),
+            ),
             common: Common {
                 cluster,
                 mutant,
                 regions: &NO_REGIONS,
-                extras: &LATEST,
+                groups: &NO_GROUPS,
+                seed: 0,
                 has_lost_power: false,
                 voters: [0; 2],
             },
@@ -198,7 +207,9 @@ impl<P: Protocol> TestCluster<P> {
         let (node, member) = (NodeId(node), NodeId(member));
         let verb = if joins { "add" } else { "remove" };
         self.note(format_args!("{node} is told to {verb} {member}"));
-        self.handle(node, |state, ctx| state.on_member_change(member, joins, ctx));
+        self.handle(node, |state, ctx| {
+            state.on_notice(Notice::Member { node: member, joins }, ctx)
+        });
     }
 
     /// Fires a timer of a node.
@@ -478,4 +489,4 @@ impl<P: Protocol> TestCluster<P> {
 }
 
 /// A test runs under the latest rules.
-static LATEST: Extras = Extras::NONE;
+static NO_GROUPS: LazyLock<Groups> = LazyLock::new(Groups::default);

@@ -12,7 +12,7 @@ pub mod rng;
 pub mod latency;
 pub(crate) mod clock;
 pub mod signature;
-pub mod extras;
+pub mod section;
 pub mod map;
 pub mod packed;
 pub mod order;

@@ -2,7 +2,6 @@
 
 use sim_core::checker::NoInvariants;
 use sim_core::experiment::Experiment;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::protocol::{Context, Contract, Description, Protocol, Stored};
 use sim_core::setup::Setup;
@@ -28,7 +27,7 @@ impl<const IN_ORDER: bool> Protocol for Listener<IN_ORDER> {
         Echo::contract(habits, cluster)
     }
 
-    fn describe(_: &Habits, _: &Extras) -> Description<Self> {
+    fn describe(_: &Habits, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
         description.premises.in_order = IN_ORDER;
         description

@@ -10,6 +10,7 @@ use sim_core::outcome::{Measure, Verdict};
 use sim_core::protocol_event::ProtocolEventKind;
 use sim_core::setup::{Gst, NodeClock};
 use sim_core::simulation::Simulation as _;
+use sim_core::simulation::{Observed, Watch};
 use sim_core::target::Target;
 use sim_core::time::{Duration, DurationRange};
 use sim_core::trace::StepKind;
@@ -130,7 +131,7 @@ fn a_landmark_sets_off_a_strike() {
 fn milestones_are_the_sends_and_events_of_the_trace_and_a_later_fault_leaves_them() {
     let mut toy = toy();
     toy.setup.faults = vec![crash(100, node(0)).lasting(ms(50))];
-    let (outcome, _, milestones) = toy.run_with_milestones(1);
+    let Observed { outcome, milestones, .. } = toy.observe(1, Watch::Milestones);
     let (traced, trace) = toy.trace(1);
     assert_eq!(outcome.fingerprint, traced.fingerprint);
 
@@ -143,7 +144,7 @@ fn milestones_are_the_sends_and_events_of_the_trace_and_a_later_fault_leaves_the
     assert!(sends > 0);
 
     toy.setup.faults.push(isolate(151, node(0)).lasting(ms(50)));
-    let (_, _, later) = toy.run_with_milestones(1);
+    let later = toy.observe(1, Watch::Milestones).milestones;
     assert_eq!(later.between(at(0), at(150)), milestones.between(at(0), at(150)));
 }
 

@@ -14,16 +14,15 @@ use std::borrow::Cow;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::call_failures::CallFailures;
 use sim_core::checker::Property;
-use sim_core::extras::ExtraKeys;
 use sim_core::gauge::{Curve, Metric};
+use sim_core::groups::Group;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::{ClientId, Cluster};
 use sim_core::meaning::{About, Column, Meaning};
-use sim_core::model_calls::ModelCalls;
+use sim_core::problem::Run;
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, Span};
-use sim_core::rng::{ChaCha, Key, Random as _};
+use sim_core::rng::{ChaCha, Random as _};
 use sim_core::workload::Workload;
 
 use super::ending::Termination;
@@ -195,7 +194,7 @@ impl Problem for Bargaining {
         Load { outcomes: best, ..load.clone() }.domain(cluster).error()
     }
 
-    fn drawn<'a>(load: &'a Load, cluster: Cluster, key: Key) -> Cow<'a, Load> {
+    fn drawn<'a>(load: &'a Load, &Run { cluster, key, .. }: &Run<'_>) -> Cow<'a, Load> {
         if load.pie.is_some() || !load.outcomes.is_empty() {
             return Cow::Borrowed(load);
         }
@@ -224,8 +223,7 @@ impl Problem for Bargaining {
         ])
     }
 
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS];
+    const GROUPS: &'static [Group] = &[Group::Calls, Group::Failures];
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;
@@ -246,7 +244,11 @@ mod tests {
     #[test]
     fn outcomes_are_drawn_for_all_parties_alike() {
         let key = Streams::new(7).key(Stream::Load);
-        let load = Bargaining::drawn(&Load::default(), TWO, key).into_owned();
+        let load = Bargaining::drawn(
+            &Load::default(),
+            &Run { cluster: TWO, seed: 0, key, groups: &Default::default() },
+        )
+        .into_owned();
         assert_eq!(load.outcomes.len(), 20);
         let rng = &mut Streams::new(0).chacha(Stream::Application, 0);
         let mut ask = |client| Bargaining::client(&load, TWO, ClientId(client)).next(rng);

@@ -32,29 +32,32 @@ pub use patterns::AnswerPatterns;
 pub use turns::{Progress, progress};
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::call_failures::CallFailures;
+use sim_core::call_time::CallTime;
 use sim_core::checker::Property;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::gauge::{Curve, Metric};
+use sim_core::groups::Group;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::{ClientId, Cluster, NodeId};
 use sim_core::meaning::{About, Column, Meaning};
+use sim_core::problem::Run;
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, ReportInput, Span};
-use sim_core::providers::Providers;
 use sim_core::report::Section;
-use sim_core::rng::{ChaCha, Draw, Key, Random, Ratio};
+use sim_core::rng::{ChaCha, Draw, Random, Ratio};
+use sim_core::time::Duration;
 use sim_core::time::DurationRange;
 use sim_core::workload::Workload;
 
 use super::ending::Termination;
 use super::properties::{liveness, safety};
 use super::reported::{Agreement, Durability, Integrity};
+use calls::Calls;
 use commander::CommanderValidity;
-use panel::ExtraLoad;
+use turns::Turn;
 
 /// No two nodes decide different choices.
 pub const AGREEMENT: &str = "agreement";
@@ -176,7 +179,7 @@ pub enum Conclusion {
 pub enum Decision {}
 
 /// Options to decide between, and the agents' opinions of them.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Load {
     /// Options to choose from.
@@ -204,6 +207,68 @@ pub struct Load {
     /// What a run has of it.
     #[serde(skip)]
     pub case: Option<Case>,
+    /// The option that holds if no agent decides, such as "reject". It counts as the decision in all metrics of
+    /// the outcome.
+    pub default: Option<String>,
+    /// Recorded answers: a file of CSV, JSON or JSON Lines, or a table with `file` (one or several) and the names
+    /// of its columns. Each question is one run.
+    pub answers: Option<Answers>,
+    /// Agents of `answers` that vote, by name; all by default. With `tie = "first"` a tie goes to the earliest.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub panel: Vec<String>,
+    /// Agents of `answers`, of which the last is asked only if the others disagree. It adds a panel, which is
+    /// stored as `["small", "medium", "then:large"]`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub cascade: Vec<String>,
+    /// Whether `answers` are grades, so that agents prefer those near their own; `rule = "median"` implies it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub grades: bool,
+    /// Agents that always give one answer, such as `{ n2 = "approve" }`; those of `answers` by name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub always: BTreeMap<String, String>,
+    /// Time that each agent takes to answer, by node or in the order of `answers`; a list that is too short
+    /// starts over.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub thinking: Vec<CallTime>,
+    /// Tokens of one model call of each agent, by node or in the order of `answers`; a list that is too short
+    /// starts over.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub tokens: Vec<u64>,
+    /// Price of one model call of each agent in any currency, by node or in the order of `answers`; a list that is too short
+    /// starts over.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub price: Vec<f64>,
+    /// Agents with the conduct `lying` that know the correct option, and all vote for the wrong one that most others
+    /// say. A Byzantine agent with `strategy = "wrong"` is stored as one of these.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub misleading: Vec<NodeId>,
+    /// Agents that are asked one after the other, for as long as nothing is decided. The others abstain and cost nothing.
+    /// By default all are asked at once. With lists such as `[["n1", "n2"], ["n0"]]`, groups are asked until one answer
+    /// leads by as many as the first group has agents.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(extend("x-drawn" = false))]
+    pub ask: Vec<Turn>,
+    /// Time after which the next of these agents is asked, unless a failed call brings that forward; default: at once, and
+    /// for groups after the slowest call.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "ask"))]
+    pub ask_next_after: Option<Duration>,
+    /// Option that lets a change pass; by default the one that is called "approve", "accept", "merge" or "on". A change is good
+    /// if this option is the correct one, and bad otherwise.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "truth or answers"))]
+    pub passing: Option<String>,
+    /// Share of the changes that are bad; by default each option is correct equally often.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub bad_changes: Option<Ratio>,
+    /// The seed of the run that it was drawn for.
+    #[serde(skip)]
+    pub seed: u64,
+    /// The calls of that run.
+    #[serde(skip)]
+    pub calls: Calls,
 }
 
 impl Default for Load {
@@ -218,6 +283,22 @@ impl Default for Load {
             deviants: None,
             confidence: Vec::new(),
             case: None,
+            default: None,
+            answers: None,
+            panel: Vec::new(),
+            cascade: Vec::new(),
+            grades: false,
+            always: BTreeMap::new(),
+            thinking: Vec::new(),
+            tokens: Vec::new(),
+            price: Vec::new(),
+            misleading: Vec::new(),
+            ask: Vec::new(),
+            ask_next_after: None,
+            passing: None,
+            bad_changes: None,
+            seed: Default::default(),
+            calls: Default::default(),
         }
     }
 }
@@ -375,18 +456,6 @@ impl Problem for Decision {
         Workload::once(cluster.n)
     }
 
-    fn load_error(load: &Load, cluster: Cluster) -> Option<(&'static str, String)> {
-        load.error(cluster)
-    }
-
-    fn drawn<'a>(load: &'a Load, cluster: Cluster, key: Key) -> Cow<'a, Load> {
-        if !load.has_case() {
-            return Cow::Borrowed(load);
-        }
-        let case = Some(Case::draw(load, cluster, key));
-        Cow::Owned(Load { case, ..load.clone() })
-    }
-
     fn client(load: &Load, cluster: Cluster, client: ClientId) -> Box<dyn Client<Self>> {
         let node = NodeId(client.0 % cluster.n);
         let says = load.case.as_ref().map_or_else(
@@ -400,63 +469,44 @@ impl Problem for Decision {
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;
 
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ExtraKeys::of::<ExtraLoad>(ExtraLoad::KEYS));
-    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS, Providers::KEYS];
+    const GROUPS: &'static [Group] = &[Group::Failures, Group::Providers];
 
-    fn load_error_with(
-        load: &Load,
-        cluster: Cluster,
-        extras: &Extras,
-    ) -> Option<(&'static str, String)> {
-        load.error(cluster).or_else(|| extras.settings::<ExtraLoad>().error(load, cluster))
+    fn load_error(load: &Load, cluster: Cluster) -> Option<(&'static str, String)> {
+        load.error(cluster).or_else(|| load.error_of_panel(cluster))
     }
 
-    fn drawn_with<'a>(
-        load: &'a Load,
-        cluster: Cluster,
-        key: Key,
-        extras: &Extras,
-    ) -> Cow<'a, Load> {
-        let extra: ExtraLoad = extras.settings();
-        let drawn = extra.drawn(load, cluster, key, extras.seed());
-        let mut drawn = drawn.map_or(Cow::Borrowed(load), Cow::Owned);
-
-        let calls = calls::Calls::in_run(&drawn, cluster, extras);
+    fn drawn<'a>(load: &'a Load, run: &Run<'_>) -> Cow<'a, Load> {
+        let Run { cluster, seed, key, .. } = *run;
+        let mut drawn = load.with_case(cluster, key, seed).unwrap_or_else(|| load.clone());
+        let calls = Calls::in_run(&drawn, run);
         let first = if calls.are_plain() { Vec::new() } else { calls.of_round(0, None) };
         for (node, call) in first.into_iter().enumerate() {
             if !call.is_answered {
-                let case =
-                    drawn.to_mut().case.get_or_insert_with(|| Case::draw(load, cluster, key));
+                let case = drawn.case.get_or_insert_with(|| Case::draw(load, cluster, key));
                 let agent = &mut case.agents[node];
                 (agent.thinks, agent.says) = (agent.thinks.withheld(), agent.says.withheld());
             }
         }
 
-        let mut liars = extra.misleading;
+        let mut liars = load.misleading.clone();
         liars.retain(|liar| calls.may_ask(*liar));
         if !liars.is_empty() {
-            drawn
-                .to_mut()
-                .case
-                .get_or_insert_with(|| Case::draw(load, cluster, key))
-                .mislead(&liars);
+            drawn.case.get_or_insert_with(|| Case::draw(load, cluster, key)).mislead(&liars);
         }
-        drawn
+
+        // An agent without an answer, or a liar, can change who else is asked.
+        (drawn.calls, drawn.seed) = (Calls::in_run(&drawn, run), seed);
+        Cow::Owned(drawn)
     }
 
-    fn thinking(cluster: Cluster, extras: &Extras) -> Vec<DurationRange> {
-        calls::Calls::of(cluster, extras).times()
+    fn thinking(load: &Load) -> Vec<DurationRange> {
+        load.calls.times()
     }
 
-    fn thinking_with(load: &Load, cluster: Cluster, extras: &Extras) -> Vec<DurationRange> {
-        calls::Calls::in_run(load, cluster, extras).times()
-    }
-
-    fn columns(load: &Load, extras: &Extras) -> &'static [Column] {
-        let extra: ExtraLoad = extras.settings();
-        if extra.has_truth(load) {
-            if extra.passing(load).is_some() { WITH_CHANGES } else { WITH_TRUTH }
-        } else if extra.has_calls() {
+    fn columns(load: &Load) -> &'static [Column] {
+        if load.has_truth() {
+            if load.passing().is_some() { WITH_CHANGES } else { WITH_TRUTH }
+        } else if load.has_calls() {
             WITH_CALLS
         } else {
             Self::COLUMNS
@@ -464,13 +514,8 @@ impl Problem for Decision {
     }
 
     fn gauge(load: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
-        let panel = ExtraLoad::default().panel(load, cluster, 0);
-        Some(Box::new(gauge::Worth::of(load, panel)))
-    }
-
-    fn gauge_with(load: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
-        let mut panel = extras.settings::<ExtraLoad>().panel(load, cluster, extras.seed());
-        panel.calls = calls::Calls::in_run(load, cluster, extras);
+        let mut panel = load.panel(cluster, load.seed);
+        panel.calls = load.calls.clone();
         Some(Box::new(gauge::Worth::of(load, panel)))
     }
 
@@ -540,7 +585,14 @@ mod tests {
     #[test]
     fn a_case_is_drawn_for_a_load_that_leaves_something_to_chance_and_for_no_other() {
         let key = Streams::new(0).key(Stream::Application);
-        let has_case = |load: &Load| Decision::drawn(load, Cluster { n: 3 }, key).case.is_some();
+        let has_case = |load: &Load| {
+            Decision::drawn(
+                load,
+                &Run { cluster: Cluster { n: 3 }, seed: 0, key, groups: &Default::default() },
+            )
+            .case
+            .is_some()
+        };
         assert!(!has_case(&Load::default()));
         assert!(has_case(&Load { impartial: true, ..Load::default() }));
     }

@@ -17,9 +17,10 @@ use sim_core::gauge::{Curve, Metric};
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::{ClientId, Cluster, NodeId};
 use sim_core::meaning::{About, Column, Meaning};
+use sim_core::problem::Run;
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise, Span};
 use sim_core::protocol_event::ProtocolEvent;
-use sim_core::rng::{ChaCha, Key, Random as _};
+use sim_core::rng::{ChaCha, Random as _};
 use sim_core::workload::Workload;
 
 use super::ending::Termination;
@@ -241,7 +242,7 @@ impl Problem for Estimation {
         })
     }
 
-    fn drawn<'a>(load: &'a Load, cluster: Cluster, key: Key) -> Cow<'a, Load> {
+    fn drawn<'a>(load: &'a Load, &Run { cluster, key, .. }: &Run<'_>) -> Cow<'a, Load> {
         if !load.values.is_empty() {
             return Cow::Borrowed(load);
         }
@@ -299,7 +300,11 @@ mod tests {
         let mut seen = sim_core::map::SortedSet::new();
         for seed in 0..100 {
             let key = Streams::new(seed).key(Stream::Load);
-            let drawn = Estimation::drawn(&load, CLUSTER, key).into_owned();
+            let drawn = Estimation::drawn(
+                &load,
+                &Run { cluster: CLUSTER, seed: 0, key, groups: &Default::default() },
+            )
+            .into_owned();
             assert_eq!((drawn.values.len(), drawn.range()), (4, 6));
             seen.extend(drawn.values);
         }
@@ -311,7 +316,10 @@ mod tests {
         let load = listed(&[5, -7]);
         let rng = &mut Streams::new(0).chacha(Stream::Application, 0);
         let key = Streams::new(0).key(Stream::Load);
-        let drawn = Estimation::drawn(&load, CLUSTER, key);
+        let drawn = Estimation::drawn(
+            &load,
+            &Run { cluster: CLUSTER, seed: 0, key, groups: &Default::default() },
+        );
         let mut ask = |client| Estimation::client(&drawn, CLUSTER, ClientId(client)).next(rng);
         assert_eq!(ask(2), Begin { value: 5, range: 12, epsilon: 100 });
         assert_eq!(ask(5).value, -7, "it sits at n1");

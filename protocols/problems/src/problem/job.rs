@@ -7,19 +7,15 @@ mod gauge;
 
 use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use sim_core::call_failures::CallFailures;
 use sim_core::checker::{Checker, Property, Witness};
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::gauge::Metric;
+use sim_core::groups::Group;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, OpId};
 use sim_core::meaning::{About, Column, Meaning, meanings, metrics};
 use sim_core::obligations::Obligations;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, ReportInput, Span};
-use sim_core::providers::Providers;
 use sim_core::report::Section;
 use sim_core::rng::ChaCha;
 use sim_core::time::Duration;
@@ -72,12 +68,6 @@ pub enum Notice {
     Ended(OpId, Option<usize>),
 }
 
-/// The keys of `[workload]` are those of a [`Plan`], which the runner reads too.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[non_exhaustive]
-pub struct Load {}
-
 /// The problem of running a job in stages.
 #[derive(Clone, Copy, Debug)]
 pub enum Job {}
@@ -105,21 +95,20 @@ impl Problem for Job {
         About { answers: "jobs", metrics: &[gauge::TIME, gauge::FAILED], is_service: false };
     const SPAN: Span = Span::Outcome;
     const HAS_AGENTS: bool = false;
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(Plan::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS, Providers::KEYS];
+    const GROUPS: &'static [Group] = &[Group::Failures, Group::Providers];
     type Request = Start;
     type Indication = Notice;
-    type Load = Load;
+    type Load = Plan;
 
     fn workload(_: Cluster) -> Workload {
         Workload::once(1)
     }
 
-    fn load_error_with(_: &Load, _: Cluster, extras: &Extras) -> Option<(&'static str, String)> {
-        extras.get::<Plan>()?.error()
+    fn load_error(plan: &Plan, _: Cluster) -> Option<(&'static str, String)> {
+        plan.error()
     }
 
-    fn client(_: &Load, _: Cluster, _: ClientId) -> Box<dyn problem::Client<Self>> {
+    fn client(_: &Plan, _: Cluster, _: ClientId) -> Box<dyn problem::Client<Self>> {
         Box::new(Start)
     }
 
@@ -132,12 +121,8 @@ impl Problem for Job {
         promise.checked_by([liveness(TERMINATION, Termination)])
     }
 
-    fn gauge(_: &Load, _: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Stages::new(Plan::default())))
-    }
-
-    fn gauge_with(_: &Load, _: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Stages::new(extras.settings())))
+    fn gauge(plan: &Plan, _: Cluster) -> Option<ProblemGauge<Self>> {
+        Some(Box::new(gauge::Stages::new(plan.clone())))
     }
 
     fn report(run: ReportInput<'_, Self>) -> Vec<Section> {

@@ -21,20 +21,15 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::benchmark::Benchmark;
-use sim_core::call_failures::CallFailures;
 use sim_core::checker::Property;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::gauge::Metric;
-use sim_core::giving_up::GivingUp;
+use sim_core::groups::Group;
 use sim_core::harm::{Count, Harm};
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::map::{SortedMap, SortedSet};
 use sim_core::meaning::{About, Column, Meaning, meanings, metrics};
-use sim_core::model_calls::ModelCalls;
 use sim_core::packed::{PackedVec, Packing};
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
-use sim_core::providers::Providers;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
 use sim_core::workload::{GivenOperation, Workload};
@@ -43,8 +38,8 @@ use self::steps::{Guarded, Locks};
 use super::log::{Command, Log};
 use super::operation::Termination;
 use super::properties::{liveness, safety};
-use super::skew::{Popularity, Skew};
-use super::step::{self, ReadThenWrite, Step, Steps};
+use super::skew::{self, Popularity};
+use super::step::{self, ReadThenWrite, Step};
 
 /// The answers are those of one store that does one operation after another.
 pub const LINEARIZABILITY: &str = "linearizability";
@@ -247,6 +242,20 @@ pub struct Load {
     /// value that it last heard of. Without any, linearizability is checked in O(n log n); with
     /// some, by a search that may give up where many operations overlap.
     pub compare_and_sets: Ratio,
+    /// Exponent of a Zipf distribution of the keys, from 0 to 10, such as 0.99; default: uniform.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub skew: Option<f64>,
+    /// What an agent does around each model call. A scenario with `thinking` assumes `read-write`, unless it describes
+    /// the requests itself. Only a key–value store has `compare-and-set`, `lock` and `append`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub step: Option<Step>,
+    /// Time for which an agent sees the same holder of a lock before it takes the lock away; a scenario assumes three
+    /// times the slowest call.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "step=lock"))]
+    pub lock_timeout: Option<Duration>,
 }
 
 impl Default for Load {
@@ -257,6 +266,9 @@ impl Default for Load {
             hot_share: Ratio::NEVER,
             reads: Ratio::new(1, 2),
             compare_and_sets: Ratio::NEVER,
+            skew: None,
+            step: None,
+            lock_timeout: None,
         }
     }
 }
@@ -264,6 +276,27 @@ impl Default for Load {
 /// The problem of the key–value store.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Kv;
+
+impl Load {
+    fn error(&self, _: Cluster) -> Option<(&'static str, String)> {
+        let most = 1 << KEY_BITS;
+        let Load { keys, hot_keys, hot_share, .. } = self;
+        if !(1..=most).contains(keys) {
+            return Some(("keys", format!("keys is {keys}, but must be from 1 to {most}")));
+        }
+        if hot_keys >= keys {
+            let reason = format!("hot_keys is {hot_keys}, but must be less than keys, {keys}");
+            return Some(("hot_keys", reason));
+        }
+        if *hot_keys == 0 && !hot_share.is_never() {
+            let reason = format!(
+                "hot_share is {hot_share}, but there are no hot keys; write hot_keys = 1 or more"
+            );
+            return Some(("hot_share", reason));
+        }
+        None
+    }
+}
 
 impl Problem for Kv {
     const NAME: &'static str = "kv";
@@ -279,16 +312,9 @@ impl Problem for Kv {
         Column::OF_LEADERS[0],
         Column::OF_LEADERS[1],
     ];
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
+    const GROUPS: &'static [Group] =
+        &[Group::Calls, Group::Benchmark, Group::GivingUp, Group::Failures, Group::Providers];
     const REFUSAL_IS_RESULT: bool = true;
-    const MORE_KEYS: &'static [ExtraKeys] = &[
-        Benchmark::KEYS,
-        Skew::KEYS,
-        GivingUp::KEYS,
-        CallFailures::KEYS,
-        Providers::KEYS,
-        Steps::KEYS,
-    ];
     const METRICS: &'static [Metric] = &metrics::<{ gauge::ALL.len() }>(gauge::ALL);
     const MEANINGS: &'static [Meaning] = &meanings::<{ gauge::ALL.len() }>(gauge::ALL);
     const HARMS: &'static [Harm] = &[
@@ -337,31 +363,8 @@ impl Problem for Kv {
         Log::workload(cluster)
     }
 
-    fn load_error(load: &Load, _: Cluster) -> Option<(&'static str, String)> {
-        let most = 1 << KEY_BITS;
-        let Load { keys, hot_keys, hot_share, .. } = load;
-        if !(1..=most).contains(keys) {
-            return Some(("keys", format!("keys is {keys}, but must be from 1 to {most}")));
-        }
-        if hot_keys >= keys {
-            let reason = format!("hot_keys is {hot_keys}, but must be less than keys, {keys}");
-            return Some(("hot_keys", reason));
-        }
-        if *hot_keys == 0 && !hot_share.is_never() {
-            let reason = format!(
-                "hot_share is {hot_share}, but there are no hot keys; write hot_keys = 1 or more"
-            );
-            return Some(("hot_share", reason));
-        }
-        None
-    }
-
-    fn load_error_with(
-        load: &Load,
-        cluster: Cluster,
-        extras: &Extras,
-    ) -> Option<(&'static str, String)> {
-        if Steps::of(extras) == Some(Step::Lock) {
+    fn load_error(load: &Load, cluster: Cluster) -> Option<(&'static str, String)> {
+        if Step::of(load.step) == Some(Step::Lock) {
             let most = 1 << (KEY_BITS - 1);
             if load.keys > most {
                 return Some((
@@ -369,33 +372,28 @@ impl Problem for Kv {
                     format!("each key has a lock, so keys must be at most {most}"),
                 ));
             }
-            if extras.settings::<Steps>().lock_timeout.is_none_or(Duration::is_zero) {
+            if load.lock_timeout.is_none_or(Duration::is_zero) {
                 return Some((
                     "lock_timeout",
                     "a lock needs a lock_timeout above zero, such as \"60s\"".to_owned(),
                 ));
             }
         }
-        Self::load_error(load, cluster).or_else(|| extras.settings::<Skew>().error())
+        load.error(cluster).or_else(|| skew::error(load.skew))
     }
 
     fn client(load: &Load, _: Cluster, client: ClientId) -> Box<dyn problem::Client<Self>> {
         asking(load, client, Popularity::Uniform(load.keys - load.hot_keys))
     }
 
-    fn clients_with(
-        load: &Load,
-        _: Cluster,
-        count: u32,
-        extras: &Extras,
-    ) -> Vec<Box<dyn problem::Client<Self>>> {
-        let keys = extras.settings::<Skew>().over(load.keys - load.hot_keys);
-        let Some(step) = Steps::of(extras) else {
+    fn clients(load: &Load, _: Cluster, count: u32) -> Vec<Box<dyn problem::Client<Self>>> {
+        let keys = skew::popularity(load.skew, load.keys - load.hot_keys);
+        let Some(step) = Step::of(load.step) else {
             return (0..count).map(|client| asking(load, ClientId(client), keys.clone())).collect();
         };
 
         let writes = Load { reads: Ratio::NEVER, compare_and_sets: Ratio::NEVER, ..load.clone() };
-        let timeout = extras.settings::<Steps>().lock_timeout.filter(|_| step == Step::Lock);
+        let timeout = load.lock_timeout.filter(|_| step == Step::Lock);
         let locks = timeout.map(|timeout| Locks {
             offset: load.keys,
             timeout,
@@ -418,9 +416,9 @@ impl Problem for Kv {
         clients
     }
 
-    fn columns(_: &Load, extras: &Extras) -> &'static [Column] {
+    fn columns(load: &Load) -> &'static [Column] {
         const OF_STEPS: &[Column] = &step::columns(Column::OF_SERVICES[2]);
-        if Steps::of(extras).is_some() { OF_STEPS } else { Self::COLUMNS }
+        if Step::of(load.step).is_some() { OF_STEPS } else { Self::COLUMNS }
     }
 
     fn as_given(op: OpId, request: &Request) -> GivenOperation {
@@ -505,14 +503,10 @@ impl Problem for Kv {
         }
     }
 
-    fn gauge(_: &Load, _: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::StaleReads::default()))
-    }
-
-    fn gauge_with(load: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
-        match Steps::of(extras) {
+    fn gauge(load: &Load, _: Cluster) -> Option<ProblemGauge<Self>> {
+        match Step::of(load.step) {
             Some(_) => Some(Box::new(gauge::WithSteps::new(load.keys))),
-            None => Self::gauge(load, cluster),
+            None => Some(Box::new(gauge::StaleReads::default())),
         }
     }
 

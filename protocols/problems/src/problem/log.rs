@@ -10,20 +10,16 @@ mod checkers;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::benchmark::Benchmark;
-use sim_core::call_failures::CallFailures;
 use sim_core::checker::Class::{Liveness, Safety};
 use sim_core::checker::Property;
 use sim_core::checker_set::Chain;
-use sim_core::extras::ExtraKeys;
 use sim_core::gauge::Metric;
+use sim_core::groups::Group;
 use sim_core::harm::{Count, Harm};
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::meaning::{About, Column, Described, Meaning, meanings, metrics, steady};
-use sim_core::model_calls::ModelCalls;
 use sim_core::packed::{Pack, Packer, Packing, Unpacker};
 use sim_core::problem::{self, Answer, Problem, ProblemCheckers, Promise};
-use sim_core::providers::Providers;
 use sim_core::rng::ChaCha;
 use sim_core::time::Duration;
 use sim_core::workload::{Rate, Retry, Workload};
@@ -134,8 +130,8 @@ impl Problem for Log {
         Column::OF_LEADERS[0],
         Column::OF_LEADERS[1],
     ];
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[Benchmark::KEYS, CallFailures::KEYS, Providers::KEYS];
+    const GROUPS: &'static [Group] =
+        &[Group::Calls, Group::Benchmark, Group::Failures, Group::Providers];
     const METRICS: &'static [Metric] = &metrics::<{ MEASURED.len() }>(MEASURED);
     const MEANINGS: &'static [Meaning] = &meanings::<{ MEASURED.len() }>(MEASURED);
     const HARMS: &'static [Harm] = &[
@@ -192,10 +188,10 @@ impl Problem for Log {
         &[AGREEMENT, PREFIX_AGREEMENT, VALIDITY, EXACTLY_ONCE, DURABILITY, TERMINATION, TOTALITY];
 
     fn properties(cluster: Cluster, promise: &Promise) -> Vec<Property<Command, Indication>> {
-        Self::checkers(cluster, promise).into_properties()
+        Self::checkers(&Default::default(), cluster, promise).into_properties()
     }
 
-    fn checkers(_: Cluster, Promise(names): &Promise) -> ProblemCheckers<Self> {
+    fn checkers(_: &Self::Load, _: Cluster, Promise(names): &Promise) -> ProblemCheckers<Self> {
         let set = Chain::new(Vec::new(), names, AGREEMENT, Safety, Agreement::default());
         let set = Chain::new(set, names, PREFIX_AGREEMENT, Safety, PrefixAgreement::default());
         let set = Chain::new(set, names, VALIDITY, Safety, Validity::default());

@@ -22,23 +22,20 @@ mod gauge;
 pub use level::{Level, Quorum};
 pub use ring::{Ring, homes_on};
 
+use std::sync::Arc;
+
 use std::collections::BTreeMap;
 use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::benchmark::Benchmark;
-use sim_core::call_failures::CallFailures;
 use sim_core::checker::{Checker, Class, Property};
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::gauge::{Curve, Metric};
-use sim_core::giving_up::GivingUp;
+use sim_core::groups::Group;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::{ClientId, Cluster, NodeId, NodeSet};
 use sim_core::meaning::{About, Column, Meaning};
-use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemCheckers, ProblemGauge, Promise};
-use sim_core::providers::Providers;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
 use sim_core::workload::{Arrivals, GivenOperation, Workload};
@@ -46,8 +43,8 @@ use sim_core::workload::{Arrivals, GivenOperation, Workload};
 pub use super::kv::Value;
 use super::kv::{Linearizability, accesses};
 use super::operation::Termination;
-use super::skew::{Popularity, Skew};
-use super::step::{self, ReadThenWrite, Steps};
+use super::skew::{self, Popularity};
+use super::step::{self, ReadThenWrite, Step};
 use crate::algorithms::staleness::Model;
 
 /// Every operation takes effect at one instant between its request and its answer.
@@ -251,7 +248,7 @@ pub(crate) fn homes(
 }
 
 /// Requests of the clients: their kinds, their clients, and the keys that they use.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Load {
     /// Number of keys, 1 to 16,384.
@@ -276,6 +273,18 @@ pub struct Load {
     /// predicted (Bailis et al. 2012), for comparison with the measured one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub prediction: Option<Model>,
+    /// Exponent of a Zipf distribution of the keys, from 0 to 10, such as 0.99; default: uniform.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub skew: Option<f64>,
+    /// What an agent does around each model call. A scenario with `thinking` assumes `read-write`, unless it describes
+    /// the requests itself. Only a key–value store has `compare-and-set`, `lock` and `append`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub step: Option<Step>,
+    /// The ring of a run whose store places keys by tokens.
+    #[serde(skip)]
+    pub ring: Option<Arc<Ring>>,
 }
 
 impl Default for Load {
@@ -289,6 +298,9 @@ impl Default for Load {
             read_levels: BTreeMap::new(),
             write_levels: BTreeMap::new(),
             prediction: None,
+            skew: None,
+            step: None,
+            ring: None,
         }
     }
 }
@@ -324,6 +336,28 @@ const LOST_WRITES: Harm = Harm::new(
 /// The problem of replicated registers.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Register;
+
+impl Load {
+    fn error(&self, _: Cluster) -> Option<(&'static str, String)> {
+        let Load { keys, writers, read_levels, write_levels, prediction, .. } = self;
+        if !(1..=KEYS_MAX).contains(keys) {
+            return Some(("keys", format!("keys is {keys}, but must be from 1 to {KEYS_MAX}")));
+        }
+        if writers > keys {
+            let reason = format!(
+                "writers is {writers}, but must be at most keys, {keys}, as each key has one writer"
+            );
+            return Some(("writers", reason));
+        }
+        for (key, levels) in [("read_levels", read_levels), ("write_levels", write_levels)] {
+            let sum: u128 = levels.values().map(|share| u128::from(share.of(WHOLE))).sum();
+            if sum > WHOLE.into() {
+                return Some((key, format!("the shares in {key} must not exceed 100% together")));
+            }
+        }
+        Some(("prediction", prediction.as_ref()?.error()?))
+    }
+}
 
 impl Problem for Register {
     const NAME: &'static str = "register";
@@ -378,49 +412,20 @@ impl Problem for Register {
         }
     }
 
-    fn load_error(load: &Load, _: Cluster) -> Option<(&'static str, String)> {
-        let Load { keys, writers, read_levels, write_levels, prediction, .. } = load;
-        if !(1..=KEYS_MAX).contains(keys) {
-            return Some(("keys", format!("keys is {keys}, but must be from 1 to {KEYS_MAX}")));
-        }
-        if writers > keys {
-            let reason = format!(
-                "writers is {writers}, but must be at most keys, {keys}, as each key has one writer"
-            );
-            return Some(("writers", reason));
-        }
-        for (key, levels) in [("read_levels", read_levels), ("write_levels", write_levels)] {
-            let sum: u128 = levels.values().map(|share| u128::from(share.of(WHOLE))).sum();
-            if sum > WHOLE.into() {
-                return Some((key, format!("the shares in {key} must not exceed 100% together")));
-            }
-        }
-        Some(("prediction", prediction.as_ref()?.error()?))
-    }
-
-    fn load_error_with(
-        load: &Load,
-        cluster: Cluster,
-        extras: &Extras,
-    ) -> Option<(&'static str, String)> {
-        Self::load_error(load, cluster)
-            .or_else(|| extras.settings::<Skew>().error())
-            .or_else(|| Steps::error_without_compare(extras))
+    fn load_error(load: &Load, cluster: Cluster) -> Option<(&'static str, String)> {
+        load.error(cluster)
+            .or_else(|| skew::error(load.skew))
+            .or_else(|| load.step?.error_without_compare())
     }
 
     fn client(load: &Load, _: Cluster, client: ClientId) -> Box<dyn problem::Client<Self>> {
         asking(load, client, Popularity::Uniform(load.keys))
     }
 
-    fn clients_with(
-        load: &Load,
-        _: Cluster,
-        count: u32,
-        extras: &Extras,
-    ) -> Vec<Box<dyn problem::Client<Self>>> {
-        let keys = extras.settings::<Skew>().over(load.keys);
+    fn clients(load: &Load, _: Cluster, count: u32) -> Vec<Box<dyn problem::Client<Self>>> {
+        let keys = skew::popularity(load.skew, load.keys);
         let clients = (0..count).map(ClientId);
-        if Steps::of(extras).is_none() {
+        if Step::of(load.step).is_none() {
             return clients.map(|client| asking(load, client, keys.clone())).collect();
         }
 
@@ -431,9 +436,9 @@ impl Problem for Register {
             .collect()
     }
 
-    fn columns(_: &Load, extras: &Extras) -> &'static [Column] {
+    fn columns(load: &Load) -> &'static [Column] {
         const OF_STEPS: &[Column] = &step::columns(Column::OF_SERVICES[2]);
-        if Steps::of(extras).is_some() { OF_STEPS } else { Self::COLUMNS }
+        if Step::of(load.step).is_some() { OF_STEPS } else { Self::COLUMNS }
     }
 
     fn as_given(_: sim_core::id::OpId, request: &Request) -> GivenOperation {
@@ -507,34 +512,19 @@ impl Problem for Register {
         properties_on(None, cluster, promise)
     }
 
-    fn checkers_with(
-        cluster: Cluster,
-        promise: &Promise,
-        extras: &Extras,
-    ) -> ProblemCheckers<Self> {
-        Box::new(properties_on(extras.get(), cluster, promise))
+    fn checkers(load: &Load, cluster: Cluster, promise: &Promise) -> ProblemCheckers<Self> {
+        Box::new(properties_on(load.ring.as_deref(), cluster, promise))
     }
 
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[
-        Benchmark::KEYS,
-        Skew::KEYS,
-        GivingUp::KEYS,
-        CallFailures::KEYS,
-        Providers::KEYS,
-        Steps::KEYS,
-    ];
+    const GROUPS: &'static [Group] =
+        &[Group::Calls, Group::Benchmark, Group::GivingUp, Group::Failures, Group::Providers];
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;
 
     fn gauge(load: &Load, _: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Freshness::new(load.prediction.clone())))
-    }
-
-    fn gauge_with(load: &Load, _: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
         let mut gauge = gauge::Freshness::new(load.prediction.clone());
-        gauge.updates = Steps::of(extras).map(|_| Default::default());
+        gauge.updates = Step::of(load.step).map(|_| Default::default());
         Some(Box::new(gauge))
     }
 }

@@ -29,26 +29,22 @@ use std::fmt;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::call_failures::CallFailures;
 use sim_core::checker::Property;
 use sim_core::digest::Digest;
-use sim_core::extras::ExtraKeys;
-use sim_core::extras::Extras;
 use sim_core::gauge::{Curve, Metric};
+use sim_core::groups::Group;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::history::{Entry, Event};
 use sim_core::id::{ClientId, Cluster, NodeId};
 use sim_core::meaning::{About, Column, Meaning};
-use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, ReportInput, Span};
-use sim_core::providers::Providers;
 use sim_core::report::Section;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::Duration;
 use sim_core::workload::{GivenOperation, Rate, Retry, Workload};
 
 use super::properties::{liveness, safety};
-use super::step::{self, ReadThenWrite, Steps};
+use super::step::{self, ReadThenWrite, Step};
 
 /// Replicas that have seen the same updates show the same value.
 pub const STRONG_CONVERGENCE: &str = "strong_convergence";
@@ -276,17 +272,40 @@ pub struct Load {
     /// Number of different elements that sets and maps draw from, at least 1.
     #[schemars(extend("x-needs" = "type=g-set,or-set,or-map,rga"))]
     pub elements: u32,
+    /// What an agent does around each model call. A scenario with `thinking` assumes `read-write`, unless it describes
+    /// the requests itself. Only a key–value store has `compare-and-set`, `lock` and `append`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub step: Option<Step>,
 }
 
 impl Default for Load {
     fn default() -> Self {
-        Self { reads: Ratio::new(1, 10), removes: Ratio::new(3, 10), keys: 3, elements: 12 }
+        Self {
+            reads: Ratio::new(1, 10),
+            removes: Ratio::new(3, 10),
+            keys: 3,
+            elements: 12,
+            step: None,
+        }
     }
 }
 
 /// The problem.
 #[derive(Clone, Copy, Debug)]
 pub enum ReplicatedData {}
+
+impl Load {
+    fn error(&self, _: Cluster) -> Option<(&'static str, String)> {
+        let none = |count: u32| count == 0;
+        let reason = |key: &str| format!("{key} must be at least 1");
+        match (none(self.keys), none(self.elements)) {
+            (true, _) => Some(("keys", reason("keys"))),
+            (_, true) => Some(("elements", reason("elements"))),
+            _ => None,
+        }
+    }
+}
 
 impl Problem for ReplicatedData {
     const NAME: &'static str = "replicated_data";
@@ -347,28 +366,13 @@ impl Problem for ReplicatedData {
         }
     }
 
-    fn load_error(load: &Load, _: Cluster) -> Option<(&'static str, String)> {
-        let none = |count: u32| count == 0;
-        let reason = |key: &str| format!("{key} must be at least 1");
-        match (none(load.keys), none(load.elements)) {
-            (true, _) => Some(("keys", reason("keys"))),
-            (_, true) => Some(("elements", reason("elements"))),
-            _ => None,
-        }
-    }
-
     fn client(load: &Load, _: Cluster, client: ClientId) -> Box<dyn problem::Client<Self>> {
         Box::new(Drafter { load: load.clone(), client, count: 0 })
     }
 
-    fn clients_with(
-        load: &Load,
-        cluster: Cluster,
-        count: u32,
-        extras: &Extras,
-    ) -> Vec<Box<dyn problem::Client<Self>>> {
+    fn clients(load: &Load, cluster: Cluster, count: u32) -> Vec<Box<dyn problem::Client<Self>>> {
         let clients = (0..count).map(ClientId);
-        if Steps::of(extras).is_none() {
+        if Step::of(load.step).is_none() {
             return clients.map(|client| Self::client(load, cluster, client)).collect();
         }
 
@@ -380,17 +384,13 @@ impl Problem for ReplicatedData {
             .collect()
     }
 
-    fn load_error_with(
-        load: &Load,
-        cluster: Cluster,
-        extras: &Extras,
-    ) -> Option<(&'static str, String)> {
-        Self::load_error(load, cluster).or_else(|| Steps::error_without_compare(extras))
+    fn load_error(load: &Load, cluster: Cluster) -> Option<(&'static str, String)> {
+        load.error(cluster).or_else(|| load.step?.error_without_compare())
     }
 
-    fn columns(_: &Load, extras: &Extras) -> &'static [Column] {
+    fn columns(load: &Load) -> &'static [Column] {
         const OF_STEPS: &[Column] = &step::columns(ReplicatedData::COLUMNS[0]);
-        if Steps::of(extras).is_some() { OF_STEPS } else { Self::COLUMNS }
+        if Step::of(load.step).is_some() { OF_STEPS } else { Self::COLUMNS }
     }
 
     fn given(operation: &GivenOperation) -> Result<Option<Request>, String> {
@@ -459,19 +459,14 @@ impl Problem for ReplicatedData {
         ])
     }
 
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS, Providers::KEYS, Steps::KEYS];
+    const GROUPS: &'static [Group] = &[Group::Calls, Group::Failures, Group::Providers];
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;
 
-    fn gauge(_: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
-        Some(Box::new(gauge::Replicas::new(cluster)))
-    }
-
-    fn gauge_with(_: &Load, cluster: Cluster, extras: &Extras) -> Option<ProblemGauge<Self>> {
+    fn gauge(load: &Load, cluster: Cluster) -> Option<ProblemGauge<Self>> {
         let mut gauge = gauge::Replicas::new(cluster);
-        gauge.steps = Steps::of(extras).map(|_| Default::default());
+        gauge.steps = Step::of(load.step).map(|_| Default::default());
         Some(Box::new(gauge))
     }
 }

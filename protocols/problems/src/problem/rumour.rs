@@ -10,14 +10,12 @@ mod checkers;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::call_failures::CallFailures;
 use sim_core::checker::Property;
-use sim_core::extras::ExtraKeys;
 use sim_core::gauge::{Curve, Metric};
+use sim_core::groups::Group;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::{ClientId, Cluster, OpId};
 use sim_core::meaning::{About, Column, Meaning};
-use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise, Span};
 use sim_core::rng::ChaCha;
 use sim_core::workload::Workload;
@@ -137,8 +135,7 @@ impl Problem for Rumour {
         ])
     }
 
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS];
+    const GROUPS: &'static [Group] = &[Group::Calls, Group::Failures];
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;

@@ -20,16 +20,13 @@ mod checkers;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::call_failures::CallFailures;
 use sim_core::checker::Property;
-use sim_core::extras::ExtraKeys;
 use sim_core::gauge::{Curve, Metric};
+use sim_core::groups::Group;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
 use sim_core::meaning::{About, Column, Meaning};
-use sim_core::model_calls::ModelCalls;
 use sim_core::problem::{self, Answer, Problem, ProblemGauge, Promise};
-use sim_core::providers::Providers;
 use sim_core::rng::{ChaCha, Random as _, Ratio};
 use sim_core::time::{Duration, Time};
 use sim_core::workload::{Rate, Workload};
@@ -414,8 +411,7 @@ impl Problem for SecureMessaging {
         RECORDING,
         TERMINATION,
     ];
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(ModelCalls::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[CallFailures::KEYS, Providers::KEYS];
+    const GROUPS: &'static [Group] = &[Group::Calls, Group::Failures, Group::Providers];
     const METRICS: &'static [Metric] = gauge::METRICS;
     const MEANINGS: &'static [Meaning] = gauge::MEANINGS;
     const CURVES: &'static [Curve] = gauge::CURVES;

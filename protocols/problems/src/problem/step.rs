@@ -9,7 +9,6 @@ pub(super) use updates::{METRICS, Updates};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::harm::{Count, Harm};
 use sim_core::meaning::Column;
 use sim_core::problem::{Answer, Client, Problem};
@@ -26,7 +25,7 @@ pub const STARVED_AGENTS: &str = "starved_agents_count";
 /// What an agent does around one model call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Step {
+pub enum Step {
     /// It makes one request after the call, which depends on nothing that it read.
     Request,
     /// It reads, thinks and writes.
@@ -40,35 +39,17 @@ pub(super) enum Step {
     Append,
 }
 
-/// The keys of `[workload]` for steps.
-#[derive(Clone, Copy, Default, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Steps {
-    /// What an agent does around each model call. A scenario with `thinking` assumes `read-write`, unless it describes
-    /// the requests itself. Only a key–value store has `compare-and-set`, `lock` and `append`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    step: Option<Step>,
-    /// Time for which an agent sees the same holder of a lock before it takes the lock away; a scenario assumes three
-    /// times the slowest call.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "step=lock"))]
-    pub(super) lock_timeout: Option<Duration>,
-}
-
-impl Steps {
-    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["step", "lock_timeout"]);
-
-    /// The step of a run, if it consists of several requests.
-    pub(super) fn of(extras: &Extras) -> Option<Step> {
-        extras.settings::<Self>().step.filter(|step| *step != Step::Request)
+impl Step {
+    /// The step of a load, unless each of its calls is followed by a single request.
+    pub(super) fn of(written: Option<Self>) -> Option<Self> {
+        written.filter(|step| *step != Self::Request)
     }
 
-    /// What is wrong with the step, for a store that has only reads and writes.
-    pub(super) fn error_without_compare(extras: &Extras) -> Option<(&'static str, String)> {
+    /// The error of a step that needs a compare-and-set, for a store without one.
+    pub(super) fn error_without_compare(self) -> Option<(&'static str, String)> {
         let reason = "this step needs a compare-and-set, which only key–value stores such as raft-kv have: \
                       write step = \"read-write\"";
-        matches!(Self::of(extras), Some(Step::CompareAndSet | Step::Lock | Step::Append))
+        matches!(self, Self::CompareAndSet | Self::Lock | Self::Append)
             .then(|| ("step", reason.to_owned()))
     }
 }

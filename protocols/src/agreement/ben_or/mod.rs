@@ -37,7 +37,6 @@ pub(crate) use monitor::{DECISION_CARRIES_OVER, ONE_WORD, PROPOSAL_AGREEMENT};
 use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
@@ -145,12 +144,10 @@ impl Protocol for BenOr {
         config.config_errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
         let reliable = config.retransmit.is_zero();
         description.premises = Premises { all_asked: true, reliable, ..Premises::default() };
-
         description
     }
 

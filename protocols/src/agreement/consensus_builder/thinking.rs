@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use sim_core::problem::Run;
 use sim_core::protocol::Context;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, DurationRange, Time};
@@ -21,7 +22,12 @@ pub(super) struct ModelCall {
 
 /// The time of the call that follows so many rounds, and whether it ends with an answer.
 fn call_time(rounds: usize, ctx: &Context<'_, ConsensusBuilder>) -> Option<(DurationRange, bool)> {
-    call_of_round_at(ctx.elapsed(), (ctx.me(), rounds as u64 + 1), ctx.cluster(), ctx.extras())
+    call_of_round_at(
+        ctx.elapsed(),
+        (ctx.me(), rounds as u64 + 1),
+        ctx.load(),
+        &Run::new(ctx.cluster(), ctx.seed(), ctx.groups()),
+    )
 }
 
 impl ConsensusBuilder {

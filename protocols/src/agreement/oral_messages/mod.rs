@@ -32,7 +32,6 @@ pub(crate) use monitor::FAITHFUL_RELAYS;
 pub use monitor::Invariants;
 
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
@@ -108,12 +107,10 @@ impl Protocol for OralMessages {
         config.config_errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
         // Orders have to be there when the first round begins; what comes later is not said any more.
         description.premises = Premises::in_rounds(config.round);
-
         description
     }
 

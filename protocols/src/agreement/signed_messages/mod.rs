@@ -28,7 +28,6 @@ pub use monitor::Invariants;
 pub(crate) use monitor::SIGNED_BY_ENOUGH;
 
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
@@ -106,12 +105,10 @@ impl Protocol for SignedMessages {
         config.config_errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
         // Orders have to be there when the first round begins; what comes later is not said any more.
         description.premises = Premises::in_rounds(config.round);
-
         description
     }
 

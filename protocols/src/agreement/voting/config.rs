@@ -157,28 +157,22 @@ pub struct Config {
     pub period: Duration,
     /// Outcome of a tie.
     pub tie: Tie,
-}
-
-/// The keys of `[protocol]` that came after [`Config`] was released.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct ExtraConfig {
     /// Time since the start of the run at which the collector counts the ballots that have arrived; by
     /// default it waits for a result that no missing ballot can change. It implies the form `collector`.
-    pub(super) deadline: Option<Duration>,
+    pub deadline: Option<Duration>,
     /// Agents that may vote, such as `["n0", "n1"]`; all by default. Ballots of others count for nothing, and
     /// majorities are of the roster. A scenario's roster is stored as the weights or the quorum that it stands for.
-    roster: Option<Vec<NodeId>>,
+    pub roster: Option<Vec<NodeId>>,
     /// Option that `quorum` counts, by name or number, as in "two approvals of five". Any other option needs so many
     /// ballots that this one can no longer win, so the quorum may be less than a majority.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "Option<NameOrNumber>", extend("x-drawn" = false))]
-    pub(super) approval: Option<u8>,
+    pub approval: Option<u8>,
     /// Agents whose ballots break a tie under the rule `plurality`: it goes to the first of them that has voted for one of
     /// the leading options.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false, "x-needs" = "rule=plurality"))]
-    pub(super) ties_to: Vec<NodeId>,
+    pub ties_to: Vec<NodeId>,
 }
 
 /// A scenario may name an option, and stores its place among the options.
@@ -210,6 +204,10 @@ impl Default for Config {
             fanout: 2,
             period: Duration::from_millis(20),
             tie: Tie::Undecided,
+            deadline: None,
+            roster: None,
+            approval: None,
+            ties_to: Vec::new(),
         }
     }
 }

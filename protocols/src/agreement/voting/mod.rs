@@ -54,10 +54,9 @@ use crate::dissemination::bracha::Step;
 use crate::problem::decision::{AGREEMENT, Choice, Conclusion, Decision, INTEGRITY, Load, Propose};
 use crate::problem::decision::{Progress, progress};
 use crate::support::awaited::answer_all;
-use config::{ExtraConfig, Needs};
+use config::Needs;
 use marks::{DUPLICATE_BALLOT, EARLY_FINALISATION, EQUIVOCATION, LATE_BALLOT, MISSING_BALLOT, TIE};
 use reliable::Broadcasts;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::time::{Duration, Time};
 use tally::{Lead, Tally};
 
@@ -170,8 +169,6 @@ impl Protocol for Voting {
         },
     ];
     const HAS_COMMIT_MARKERS: bool = true;
-    const EXTRA_KEYS: Option<ExtraKeys> =
-        Some(ExtraKeys::of::<ExtraConfig>(&["deadline", "roster", "approval", "ties_to"]));
     type Problem = Decision;
     type Config = Config;
     type Message = Message;
@@ -192,22 +189,17 @@ impl Protocol for Voting {
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
-        config.config_errors(cluster)
-    }
-
-    fn config_errors_with(config: &Config, cluster: Cluster, extras: &Extras) -> Vec<ConfigError> {
-        let extra: ExtraConfig = extras.settings();
-        let mut errors = match extra.approval {
+        let mut errors = match config.approval {
             Some(_) => config.errors_with_approval(cluster),
             None => config.config_errors(cluster),
         };
 
-        let stray = extra.ties_to.iter().find(|node| !cluster.contains(**node));
+        let stray = config.ties_to.iter().find(|node| !cluster.contains(**node));
         let reason = match stray {
             Some(stray) => {
                 format!("ties_to names {stray}, but there are only {} agents", cluster.n)
             }
-            None if !extra.ties_to.is_empty() && config.rule != Some(Kind::Plurality) => {
+            None if !config.ties_to.is_empty() && config.rule != Some(Kind::Plurality) => {
                 "ties_to needs rule = \"plurality\"".to_owned()
             }
             None => return errors,
@@ -228,10 +220,7 @@ impl Protocol for Voting {
         let mut agent = Self {
             ballot: None,
             abstains: false,
-            needs: ctx.config().needs_with(
-                ctx.extras().get::<ExtraConfig>().and_then(|it| it.approval),
-                ctx.cluster(),
-            ),
+            needs: ctx.config().needs_with(ctx.config().approval, ctx.cluster()),
             tally: Tally::new(ctx.mutant("N06")),
             heard: SortedMap::new(),
             broadcasts: Broadcasts::default(),
@@ -421,7 +410,7 @@ impl Voting {
 
     /// When the collector counts what has arrived. Agents that all count would disagree about that.
     fn deadline(ctx: &Context<'_, Self>) -> Option<Duration> {
-        let deadline = ctx.extras().get::<ExtraConfig>()?.deadline;
+        let deadline = ctx.config().deadline;
         deadline.filter(|_| ctx.config().form == Form::Collector)
     }
 
@@ -531,13 +520,12 @@ impl Voting {
     fn progress(&self, ctx: &Context<'_, Self>) -> Option<Progress> {
         Self::deadline(ctx)?;
         let ballots = self.heard.iter().map(|(voter, vote)| (*voter, vote.top()));
-        progress(ctx.extras(), &Vec::from_iter(ballots), ctx.elapsed().since(Time::ZERO))
+        progress(ctx.load(), &Vec::from_iter(ballots), ctx.elapsed().since(Time::ZERO))
     }
 
     /// The agent whose ballot breaks a tie among the ballots that are in, and its choice.
     fn casting_vote(&self, ctx: &Context<'_, Self>) -> Option<(NodeId, Choice)> {
-        let agents =
-            &ctx.extras().get::<ExtraConfig>().filter(|it| !it.ties_to.is_empty())?.ties_to;
+        let agents = Some(&ctx.config().ties_to).filter(|it| !it.is_empty())?;
         let winners = self.tally.standing(ctx.config(), ctx.cluster())?.winners;
         let mut choices = agents.iter().filter_map(|it| Some((*it, self.heard.get(it)?.top()?)));
         choices.find(|(_, choice)| winners.len() > 1 && winners.contains(choice.index()))

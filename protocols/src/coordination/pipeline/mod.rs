@@ -13,12 +13,11 @@ use std::convert::Infallible;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::audit::RestartCheck;
-use sim_core::call_failures::CallFailures;
 use sim_core::checker::NoInvariants;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{self, Assumptions, Contract, Protocol, Stored, Traits};
-use sim_core::providers::{Providers, Traffic};
+use sim_core::providers::Traffic;
 use sim_core::time::{Duration, Time};
 
 use self::worker::Worker;
@@ -134,14 +133,13 @@ impl Protocol for Pipeline {
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
-        let extras = ctx.extras();
-        let (plan, failures): (Plan, CallFailures) = (extras.settings(), extras.settings());
-        let providers = extras.settings::<Providers>().in_effect(&failures);
+        let (plan, failures) = (ctx.load().clone(), ctx.groups().failures.clone());
+        let providers = ctx.groups().providers.clone().in_effect(&failures);
         let mut runner = Self {
             stages: plan.stages(),
             attempts: failures.attempts_of_voter(),
             has_limits: providers.has_limits(),
-            traffic: Traffic::new(providers, failures, extras.seed())
+            traffic: Traffic::new(providers, failures, ctx.seed())
                 .with_tokens(plan.tokens().to_vec()),
             plan,
             jobs: BTreeMap::new(),

@@ -7,6 +7,7 @@ use sim_core::rng::Ratio;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
+use super::contacts::Forward;
 use super::topology::{Links, Topology};
 use crate::support::config_errors::ConfigErrors;
 
@@ -111,6 +112,11 @@ pub struct Config {
     /// Salt of the links, in topologies that draw them; any other number gives other links.
     #[schemars(extend("x-needs" = "topology=random-regular,small-world"))]
     pub salt: u64,
+    /// When a node first pushes a new rumour: in its `next-round` (the default), or `on-receipt`, to `fanout` nodes
+    /// other than the sender, which counts as a round.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-assumed" = "forwarded in the next round"))]
+    pub forward: Option<Forward>,
 }
 
 impl Default for Config {
@@ -129,6 +135,7 @@ impl Default for Config {
             degree: 4,
             rewired: Ratio::new(1, 10),
             salt: 0,
+            forward: None,
         }
     }
 }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::ExtraKeys;
 use sim_core::id::{Cluster, NodeId};
 use sim_core::rng::Random;
 use sim_core::settings::ConfigError;
@@ -15,37 +14,24 @@ use super::topology::{Links, Topology};
 /// When a node first pushes a rumour.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Forward {
+pub enum Forward {
     /// In its next round.
     NextRound,
     /// As soon as it learns it.
     OnReceipt,
 }
 
-// Keys without a value are not written out, so that stored scenarios keep their text.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Forwarding {
-    /// When a node first pushes a new rumour: in its `next-round` (the default), or `on-receipt`, to `fanout` nodes
-    /// other than the sender, which counts as a round.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-assumed" = "forwarded in the next round"))]
-    forward: Option<Forward>,
-}
-
-impl Forwarding {
-    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["forward"]);
-
-    pub(super) fn is_on_receipt(self) -> bool {
+impl Config {
+    pub(super) fn is_on_receipt(&self) -> bool {
         self.forward == Some(Forward::OnReceipt)
     }
 
-    pub(super) fn config_errors(self, config: &Config) -> Vec<ConfigError> {
+    pub(super) fn errors_of_forwarding(&self) -> Vec<ConfigError> {
         let needed = if !self.is_on_receipt() {
             return Vec::new();
-        } else if !config.contact.pushes() {
+        } else if !self.contact.pushes() {
             "contact = \"push\" or \"push-pull\", not \"pull\""
-        } else if config.rounds == Rounds::Synchronous {
+        } else if self.rounds == Rounds::Synchronous {
             "rounds = \"asynchronous\", not \"synchronous\""
         } else {
             return Vec::new();

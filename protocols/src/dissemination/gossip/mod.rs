@@ -29,7 +29,6 @@ pub use topology::Topology;
 use sim_core::audit::RestartCheck;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{Assumptions, ConfigError, Context, Contract, Mutant, Protocol, Stored};
@@ -38,7 +37,7 @@ use sim_core::rng::{Random as _, Ratio};
 use sim_core::time::Duration;
 
 use crate::problem::rumour::{COVERAGE, INTEGRITY, Rumour, RumourState, Tell, VALIDITY};
-use contacts::{Contacts, Forwarding};
+use contacts::Contacts;
 use known::{Item, Known};
 use marks::{INTEREST_KEPT, RUMOUR_FORGOTTEN, TOLD_AGAIN};
 
@@ -72,7 +71,6 @@ impl Protocol for Gossip {
             breaks: &[COVERAGE],
         },
     ];
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(Forwarding::KEYS);
     type Problem = Rumour;
     type Config = Config;
     type Message = Message;
@@ -100,11 +98,7 @@ impl Protocol for Gossip {
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
-        config.config_errors(cluster)
-    }
-
-    fn extra_errors(config: &Config, extras: &Extras) -> Vec<ConfigError> {
-        extras.settings::<Forwarding>().config_errors(config)
+        [config.config_errors(cluster), config.errors_of_forwarding()].concat()
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_, Self>) -> Self {
@@ -253,7 +247,7 @@ impl Gossip {
 
     /// Pushes a new rumour at once, if the protocol is set to.
     fn forward(&mut self, rumour: OpId, sender: Option<NodeId>, ctx: &mut Context<'_, Self>) {
-        if !ctx.extras().settings::<Forwarding>().is_on_receipt() {
+        if !ctx.config().is_on_receipt() {
             return;
         }
         let mut contacts = Contacts::new(ctx.config(), ctx.cluster(), ctx.me(), sender);

@@ -23,7 +23,6 @@ pub(crate) use monitor::{CONTRACTION, ROUND_HULL};
 
 use sim_core::audit::RestartCheck;
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
@@ -100,9 +99,8 @@ impl Protocol for ApproximateAgreement {
         config.config_errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
         description.premises = match config.timing {
             Timing::Synchronous => Premises::in_rounds(config.round),
             _ => Premises {
@@ -111,7 +109,6 @@ impl Protocol for ApproximateAgreement {
                 ..Premises::default()
             },
         };
-
         description
     }
 

@@ -17,7 +17,6 @@ pub(crate) use config::Config;
 use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
@@ -61,12 +60,10 @@ impl Protocol for DeGroot {
         config.config_errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
         let reliable = config.retransmit.is_zero();
         description.premises = Premises { all_asked: true, reliable, ..Premises::default() };
-
         description
     }
 

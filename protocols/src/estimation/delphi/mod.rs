@@ -23,7 +23,6 @@ pub(crate) use message::{Message, Record};
 use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::problem::Promise;
@@ -94,12 +93,10 @@ impl Protocol for Delphi {
         config.config_errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
         let reliable = config.retransmit.is_zero();
         description.premises = Premises { all_asked: true, reliable, ..Premises::default() };
-
         description
     }
 

@@ -17,7 +17,6 @@ pub use message::{Message, Record};
 use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::NodeMap;
 use sim_core::problem::Promise;
@@ -95,13 +94,11 @@ impl Protocol for Heartbeat {
         config.config_errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
         let (mean, deviation) = Arrivals::default().estimate(config.period);
         let silence = Threshold::of(config).silence(mean, deviation);
         description.implied_timeout = (config.detector == Detector::Accrual).then_some(silence);
-
         description
     }
 

@@ -6,6 +6,7 @@ use sim_core::id::Cluster;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
+use super::tuning::Scale;
 use crate::problem::membership::too_many;
 use crate::support::config_errors::ConfigErrors;
 
@@ -85,6 +86,25 @@ pub struct Config {
     /// and clocks do not drift. SWIM then promises that no live node is declared dead.
     #[schemars(extend("x-drawn" = false))]
     pub synchrony: Option<Duration>,
+    /// Number of other members whose suspicion takes a suspect's time down to the plain suspicion timeout; default: 3,
+    /// as in the Lifeguard paper.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    #[schemars(extend("x-needs" = "suspicion_factor!=0,1"))]
+    pub confirmations: Option<u32>,
+    /// How often an update is passed on: ⌈λ ln(n + 1)⌉ times (`ln`, the default), or λ ⌈log10(n + 1)⌉ times as in
+    /// memberlist (`log10`).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub retransmit_scale: Option<Scale>,
+    /// Time between two rounds of gossip, above zero; by default updates travel only on probes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub gossip_interval: Option<Duration>,
+    /// Number of members that get the updates in a round of gossip; default: 3.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub gossip_fanout: Option<u32>,
 }
 
 impl Default for Config {
@@ -104,6 +124,10 @@ impl Default for Config {
             sync: Duration::from_secs(10),
             incarnation: Incarnations::Persisted,
             synchrony: None,
+            confirmations: None,
+            retransmit_scale: None,
+            gossip_interval: None,
+            gossip_fanout: None,
         }
     }
 }

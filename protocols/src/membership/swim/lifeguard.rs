@@ -100,7 +100,7 @@ impl Swim {
     pub(super) fn give_time(&mut self, member: NodeId, ctx: &mut Context<'_, Self>) {
         let now = ctx.elapsed();
         let others = self.lifeguard.cases.get(&member).map_or(0, |case| case.by.len().max(1) - 1);
-        let (n, needed) = (self.present + 1, self.tuning.confirmations());
+        let (n, needed) = (self.present + 1, ctx.config().confirmations());
         // As memberlist does (suspicion.go): too small a group cannot confirm a suspicion, so none is awaited.
         let is_alone = n < needed + 2;
         let patience = ctx.config().patience(n, if is_alone { needed } else { others }, needed);
@@ -119,7 +119,7 @@ impl Swim {
         let Some(case) = self.lifeguard.cases.get_mut(&member).filter(|_| is_suspect) else {
             return;
         };
-        if case.by.len() <= self.tuning.confirmations() && !case.by.contains(&by) {
+        if case.by.len() <= ctx.config().confirmations() && !case.by.contains(&by) {
             case.by.push(by);
             self.lifeguard.news.push((news, 0));
             self.give_time(member, ctx);

@@ -4,12 +4,12 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::ExtraKeys;
 use sim_core::protocol::Context;
 use sim_core::rng::Random as _;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
+use super::Config;
 use super::message::Purpose;
 use super::{Swim, Timer};
 use crate::problem::membership::Belief;
@@ -20,53 +20,18 @@ const CONFIRMATIONS: u32 = 3;
 /// To how many members news goes at a time, by default.
 const FANOUT: u32 = 3;
 
-/// The timer of the gossip. The released type cannot get a variant, and no ping has the number 0.
-pub(super) const GOSSIP: Timer = Timer::Unreached(0);
-
 /// How the number of transmissions grows with the group.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Scale {
+pub enum Scale {
     /// ⌈λ ln(n + 1)⌉, as in the paper.
     Ln,
     /// λ ⌈log10(n + 1)⌉, as in memberlist.
     Log10,
 }
 
-// Keys without a value are not written out, so that stored scenarios keep their text.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Hash, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Tuning {
-    /// Number of other members whose suspicion takes a suspect's time down to the plain suspicion timeout; default: 3,
-    /// as in the Lifeguard paper.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    #[schemars(extend("x-needs" = "suspicion_factor!=0,1"))]
-    confirmations: Option<u32>,
-    /// How often an update is passed on: ⌈λ ln(n + 1)⌉ times (`ln`, the default), or λ ⌈log10(n + 1)⌉ times as in
-    /// memberlist (`log10`).
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    retransmit_scale: Option<Scale>,
-    /// Time between two rounds of gossip, above zero; by default updates travel only on probes.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    gossip_interval: Option<Duration>,
-    /// Number of members that get the updates in a round of gossip; default: 3.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    gossip_fanout: Option<u32>,
-}
-
-impl Tuning {
-    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&[
-        "confirmations",
-        "retransmit_scale",
-        "gossip_interval",
-        "gossip_fanout",
-    ]);
-
-    pub(super) fn config_errors(&self) -> Vec<ConfigError> {
+impl Config {
+    pub(super) fn errors_of_gossip(&self) -> Vec<ConfigError> {
         let (path, reason) = match (self.gossip_interval, self.gossip_fanout) {
             (Some(Duration::ZERO), _) => {
                 ("gossip_interval", "gossip_interval must be greater than 0, e.g. \"200ms\"")
@@ -88,7 +53,7 @@ impl Swim {
     /// How often it passes an update on.
     pub(super) fn transmissions(&self, ctx: &Context<'_, Self>) -> u32 {
         let n = self.present + 1;
-        match self.tuning.retransmit_scale {
+        match ctx.config().retransmit_scale {
             // ⌈log10(n + 1)⌉ is the number of digits of n.
             Some(Scale::Log10) => ctx.config().retransmit.saturating_mul(n.ilog10() + 1).max(1),
             Some(Scale::Ln) | None => ctx.config().transmissions(n),
@@ -99,14 +64,14 @@ impl Swim {
     /// random phase instead.
     #[inline]
     pub(super) fn start_gossip(&mut self, ctx: &mut Context<'_, Self>) {
-        if let Some(interval) = self.tuning.gossip_interval
+        if let Some(interval) = ctx.config().gossip_interval
             && !self.is_gossiping
             && self.is_member
             && self.has_news()
         {
             self.is_gossiping = true;
             let phase = Duration::from_nanos(ctx.random().below(interval.as_nanos().max(1)));
-            ctx.set_timer(GOSSIP, phase);
+            ctx.set_timer(Timer::Gossip, phase);
         }
     }
 
@@ -114,14 +79,14 @@ impl Swim {
     pub(super) fn gossip(&mut self, ctx: &mut Context<'_, Self>) {
         let mut others = self.those(Belief::is_present);
         ctx.random().shuffle(&mut others);
-        others.truncate(self.tuning.gossip_fanout.unwrap_or(FANOUT) as usize);
+        others.truncate(ctx.config().gossip_fanout.unwrap_or(FANOUT) as usize);
         for to in others {
             if self.has_news() {
                 self.say(to, Purpose::News, ctx);
             }
         }
-        match self.tuning.gossip_interval.filter(|_| self.has_news()) {
-            Some(interval) => ctx.set_timer(GOSSIP, interval),
+        match ctx.config().gossip_interval.filter(|_| self.has_news()) {
+            Some(interval) => ctx.set_timer(Timer::Gossip, interval),
             None => self.is_gossiping = false,
         }
     }

@@ -28,6 +28,7 @@ use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::{DenseMap, SortedMap};
+use sim_core::protocol::Description;
 use sim_core::protocol::{
     self, Assumptions, ConfigError, Contract, Mutant, Protocol, Request, Stored, Traits,
 };
@@ -363,10 +364,6 @@ impl Protocol for Epaxos {
     type Record = Record;
     type Monitor = Invariants;
 
-    fn quorum_size(_: &Config, cluster: Cluster) -> Option<u32> {
-        Some(cluster.majority())
-    }
-
     fn contract(_: &Config, cluster: Cluster) -> Contract {
         let safety = Assumptions::CRASH_RECOVERY;
         let liveness = Assumptions { faulty: cluster.minority(), ..safety };
@@ -375,6 +372,12 @@ impl Protocol for Epaxos {
 
     fn config_errors(config: &Config, _: Cluster) -> Vec<ConfigError> {
         config.config_errors()
+    }
+
+    fn describe(_: &Config, cluster: Cluster) -> Description<Self> {
+        let mut description = Description::<Self>::default();
+        description.quorum_size = Some(cluster.majority());
+        description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {

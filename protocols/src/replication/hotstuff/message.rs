@@ -4,18 +4,16 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim_core::digest::Digest;
-use sim_core::id::Cluster;
-use sim_core::message::{self, Forger, Lie};
+use sim_core::message::{Forger, Lie};
 use sim_core::rng::Random as _;
 use sim_core::signature::{SIGNATURE_BYTES, Signature, Signer};
 
-use crate::replication::chain::Reply;
-use crate::replication::ordering::wire::{Size, Wire, measured};
-use crate::replication::ordering::{rearranged, reused};
-use crate::replication::pbft::message::{Batch, Fingerprint, Request};
+use crate::replication::ordering::wire::{Kinds, Size, Wire};
+use crate::replication::ordering::{Payload, rearranged, reused};
+use crate::replication::pbft::message::Fingerprint;
 
 /// A view, from 1; 0 is that of the first block of all, which nobody proposes.
-pub type View = u64;
+pub(super) type View = u64;
 
 /// What names a block.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
@@ -52,7 +50,7 @@ pub struct Certificate {
 
 impl Certificate {
     /// Its votes in another arrangement, or as those of another view.
-    fn rearranged(&self, forger: &mut Forger<'_>) -> Arc<Self> {
+    pub(super) fn rearranged(&self, forger: &mut Forger<'_>) -> Arc<Self> {
         let view = match forger.draw.below(4) {
             0 => self.block.view + 1,
             1 => self.block.view.saturating_sub(1),
@@ -71,46 +69,31 @@ pub struct Block {
     /// The certificate of its parent.
     pub justify: Arc<Certificate>,
     /// Its requests.
-    pub batch: Batch,
+    pub payload: Payload,
     /// The leader's signature.
     pub signature: Signature,
 }
 
 impl Block {
     /// A block, signed by its leader.
-    pub fn new(view: View, justify: Arc<Certificate>, batch: Batch, signer: Signer) -> Self {
-        let content = batch.digest();
-        Self::with(view, justify, (batch, content), signer)
-    }
-
-    pub(super) fn with(
-        view: View,
-        justify: Arc<Certificate>,
-        (batch, content): (Batch, Fingerprint),
-        signer: Signer,
-    ) -> Self {
+    pub fn new(view: View, justify: Arc<Certificate>, payload: Payload, signer: Signer) -> Self {
+        let content = Digest::of(&payload);
         let header = Header { view, parent: justify.block.id(), content };
-        Self { header, justify, batch, signature: signer.sign("proposal", &header) }
+        Self { header, justify, payload, signature: signer.sign("proposal", &header) }
     }
 
     /// The same requests after another certificate. The signature of a correct leader stays as it is.
     fn after(&self, justify: Arc<Certificate>, forger: &Forger<'_>) -> Arc<Self> {
         let header = Header { parent: justify.block.id(), ..self.header };
         let signature = forger.resign(self.signature, "proposal", &header);
-        Arc::new(Self { header, justify, batch: self.batch.clone(), signature })
+        Arc::new(Self { header, justify, payload: self.payload.clone(), signature })
     }
 
-    /// Whether its parts belong together, and clients made its requests.
-    pub fn is_sound(&self, cluster: Cluster) -> bool {
-        self.is_linked()
-            && self.header.content == self.batch.digest()
-            && self.batch.is_genuine(cluster)
-    }
-
-    /// Whether its header is signed, and follows the block of its certificate.
-    pub(super) fn is_linked(&self) -> bool {
-        let Self { header, justify, signature, .. } = self;
+    /// Whether its header is signed, names its requests, and follows the block of its certificate.
+    pub(super) fn is_sound(&self) -> bool {
+        let Self { header, justify, payload, signature } = self;
         signature.covers("proposal", header)
+            && header.content == Digest::of(payload)
             && header.view > justify.block.view
             && header.parent == justify.block.id()
     }
@@ -118,8 +101,8 @@ impl Block {
 
 impl fmt::Debug for Block {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { header, justify, batch, .. } = self;
-        write!(f, "{header:?} after {:?} {batch:?}", justify.block)
+        let Self { header, justify, payload, .. } = self;
+        write!(f, "{header:?} after {:?} {payload:?}", justify.block)
     }
 }
 
@@ -142,11 +125,9 @@ impl Timeout {
     }
 }
 
-/// A message among replicas and clients.
+/// A message among replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// A client asks.
-    Request(Request),
     /// A leader proposes a block.
     Proposal(Arc<Block>),
     /// A replica votes for a block.
@@ -169,8 +150,6 @@ pub enum Message {
     },
     /// The answer: the blocks up to that one, in their order.
     Blocks(Arc<[Arc<Block>]>),
-    /// A replica answers a client.
-    Reply(Reply),
 }
 
 /// Bytes of a view with two digests, as of SHA-256.
@@ -179,14 +158,13 @@ const NAME_BYTES: u32 = 8 + 2 * 32;
 impl Wire for Block {
     fn measure(&self, size: &mut Size<'_>) {
         size.add(2 * (NAME_BYTES + SIGNATURE_BYTES), 2);
-        self.batch.measure(size);
+        self.payload.measure(size);
     }
 }
 
 impl Wire for Message {
     fn measure(&self, size: &mut Size<'_>) {
         match self {
-            Self::Request(request) => request.measure(size),
             Self::Proposal(block) => block.measure(size),
             Self::Vote { .. } => size.add(NAME_BYTES + SIGNATURE_BYTES, 1),
             Self::Timeout(_) | Self::CatchUp(_) => {
@@ -194,39 +172,23 @@ impl Wire for Message {
             }
             Self::Fetch { .. } => size.add(8 + 32, 0),
             Self::Blocks(blocks) => blocks.measure(size),
-            Self::Reply(reply) => reply.measure(size),
         }
     }
 }
 
-impl message::Message for Message {
-    fn content_digest(&self) -> u64 {
-        let with = |before: u64, it: &Arc<Block>| {
-            Digest::of(&(before, it.header, &it.justify, it.batch.digest(), it.signature))
-        };
-        match self {
-            Self::Proposal(block) => with(self.kind() as u64, block),
-            Self::Blocks(blocks) => blocks.iter().fold(self.kind() as u64, with),
-            _ => Digest::of(self),
-        }
-    }
-
+impl Kinds for Message {
     sim_core::kinds! {
-        Self::Request(_) => "request",
         Self::Proposal(_) => "proposal",
         Self::Vote { .. } => "vote",
         Self::Timeout(_) => "timeout",
         Self::CatchUp(_) => "catch-up",
         Self::Fetch { .. } => "fetch",
         Self::Blocks(_) => "blocks",
-        Self::Reply(_) => "reply",
     }
+}
 
-    measured!();
-
-    /// A liar passes off every second block as an empty one, and votes for that: so liars who collude
-    /// tell the same lie.
-    fn forge_proof(&self, forger: &mut Forger<'_>) -> Option<Self> {
+impl Message {
+    pub(super) fn forge_proof(&self, forger: &mut Forger<'_>) -> Option<Self> {
         let (_, signer) = forger.speaker()?;
         // The certificate of a block beside the one that was certified.
         let mut sibling = |genuine: &Certificate| {
@@ -244,7 +206,7 @@ impl message::Message for Message {
                 let told = Block::new(
                     block.header.view,
                     sibling(&block.justify)?,
-                    block.batch.clone(),
+                    block.payload.clone(),
                     signer,
                 );
                 Some(Self::Proposal(Arc::new(told)))
@@ -258,7 +220,7 @@ impl message::Message for Message {
         }
     }
 
-    fn rearrange_proof(&self, forger: &mut Forger<'_>) -> Option<Self> {
+    pub(super) fn rearrange_proof(&self, forger: &mut Forger<'_>) -> Option<Self> {
         let (_, signer) = forger.speaker()?;
         let mut timeout =
             |it: &Timeout| Arc::new(Timeout::new(it.view, it.high.rearranged(forger), signer));
@@ -285,12 +247,14 @@ impl message::Message for Message {
         })
     }
 
-    fn forge(&self, lie: Lie, forger: &mut Forger<'_>) -> Option<Self> {
+    /// A liar passes off every second block as an empty one, and votes for that: so liars who collude
+    /// tell the same lie.
+    pub(super) fn forge(&self, lie: Lie, forger: &mut Forger<'_>) -> Option<Self> {
         let ahead = 1 + forger.draw.below(3);
         let changed = |header: Header| match lie {
             Lie::Round => Some(Header { view: header.view + ahead, ..header }),
             Lie::Content if header.content % 2 == 1 => {
-                Some(Header { content: Batch::Null.digest(), ..header })
+                Some(Header { content: Digest::of(&Payload::default()), ..header })
                     .filter(|changed| *changed != header)
             }
             _ => None,
@@ -298,13 +262,13 @@ impl message::Message for Message {
         match self {
             Self::Proposal(block) => {
                 let header = changed(block.header)?;
-                let batch = match lie {
-                    Lie::Round => block.batch.clone(),
-                    _ => Batch::Null,
+                let payload = match lie {
+                    Lie::Round => block.payload.clone(),
+                    _ => Payload::default(),
                 };
                 let signature = forger.resign(block.signature, "proposal", &header);
                 let justify = Arc::clone(&block.justify);
-                Some(Self::Proposal(Arc::new(Block { header, justify, batch, signature })))
+                Some(Self::Proposal(Arc::new(Block { header, justify, payload, signature })))
             }
             Self::Vote { block, .. } if lie == Lie::Accusation => {
                 let (_, signer) = forger.speaker()?;
@@ -324,10 +288,6 @@ impl message::Message for Message {
                 };
                 Some(Self::Timeout(Arc::new(told)))
             }
-            Self::Reply(reply) if lie == Lie::Content => {
-                let (_, signer) = forger.speaker()?;
-                Some(Self::Reply(Reply::new(reply.op, reply.position + 1, signer)))
-            }
             _ => None,
         }
     }
@@ -345,11 +305,4 @@ pub enum Record {
         /// The view of the block that it is locked on.
         locked: View,
     },
-}
-
-impl message::Record for Record {
-    sim_core::kinds! {
-        Self::Block(_) => "block",
-        Self::Vote { .. } => "vote",
-    }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::message::{Block, Certificate, Message, Timeout, View};
-use super::tests::{Test, block, certificate, settle, signer, test};
+use super::tests::{Test, block, certificate, inject, settle, signer, test, vote_in};
 use crate::replication::chain::COMMITTED_AGREEMENT;
 use crate::support::mutants::{Planted, breaks};
 
@@ -24,7 +24,7 @@ fn two_branches(mutant: Planted, one: &[View], other: &[View]) -> Test {
     let mut test = test(mutant);
     for (node, views) in [(0, one), (1, other)] {
         let blocks = chain(&test, views);
-        test.inject(3, node, Message::Blocks(blocks.into()));
+        inject(&mut test, 3, node, Message::Blocks(blocks.into()));
     }
     test
 }
@@ -49,14 +49,14 @@ fn h03_a_replica_that_forgets_its_lock_votes_for_another_branch() {
         test.corrupt(0);
         let blocks = chain(&test, &[1, 2, 3, 4]);
         for node in [1, 2] {
-            test.inject(3, node, Message::Blocks(blocks[..3].into()));
+            inject(&mut test, 3, node, Message::Blocks(blocks[..3].into()));
         }
-        test.inject(0, 3, Message::Blocks(blocks.into()));
+        inject(&mut test, 0, 3, Message::Blocks(blocks.into()));
         // Both give the view of the liar up, which is counted with them.
         for view in [3, 4, 5, 6, 7] {
             for (from, to) in [(0, 1), (0, 2), (1, 2), (2, 1)] {
                 let timeout = Timeout::new(view, Arc::default(), signer(&test, from));
-                test.inject(from, to, Message::CatchUp(Arc::new(timeout)));
+                inject(&mut test, from, to, Message::CatchUp(Arc::new(timeout)));
             }
         }
         test.lose_all();
@@ -64,11 +64,11 @@ fn h03_a_replica_that_forgets_its_lock_votes_for_another_branch() {
         for view in 8..12 {
             let next = block(&test, view, &justify);
             for node in [1, 2] {
-                test.inject((view % 4) as u32, node, Message::Proposal(Arc::clone(&next)));
+                inject(&mut test, (view % 4) as u32, node, Message::Proposal(Arc::clone(&next)));
             }
             let voted = |node: u32| {
                 test.in_flight().iter().any(|letter| {
-                    let vote = matches!(letter.message, Message::Vote { block, .. } if block == next.header);
+                    let vote = vote_in(letter) == Some(next.header);
                     letter.from.0 == node && vote
                 })
             };

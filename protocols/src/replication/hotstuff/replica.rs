@@ -6,20 +6,18 @@ use std::sync::Arc;
 
 use sim_core::id::{Cluster, NodeId, NodeSet};
 use sim_core::map::SortedMap;
-use sim_core::protocol::{DiskMark, Stored};
+use sim_core::protocol::DiskMark;
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::signature::Signature;
 
-use super::Timer;
-pub use super::direct::Replica;
-use super::host::Host;
+use super::Context;
 use super::message::{Block, Certificate, Header, Message, Record, View};
 use super::timeouts::Timeouts;
 use crate::replication::catch_up;
-use crate::replication::chain::{IdlePoll, Milestone};
-use crate::replication::ordering::Pacemaker;
+use crate::replication::chain::IdlePoll;
+use crate::replication::ordering::Id;
 use crate::replication::pbft::certificates;
-use crate::replication::pbft::message::{Batch, Fingerprint};
+use crate::replication::pbft::message::Fingerprint;
 
 /// The most blocks without a known parent that are kept.
 const MOST_ORPHANS: usize = 64;
@@ -30,7 +28,7 @@ const VIEWS_AHEAD: View = 64;
 
 /// The consensus of one replica.
 #[derive(Clone, Debug, Hash)]
-pub(super) struct Consensus {
+pub struct HotStuff {
     pub(super) cluster: Cluster,
     pub(super) quorum: u32,
     pub(super) liars: u32,
@@ -59,16 +57,14 @@ pub(super) struct Consensus {
     /// The view of the last block that a certificate inside a block commits: others know of it too.
     told: View,
     pub(super) timeouts: Timeouts,
-    pub(super) pacemaker: Pacemaker,
     /// Whether it looks whether it missed something, while there is nothing to commit.
     pub(super) is_polling: bool,
     pub(super) poll: IdlePoll,
     is_booting: bool,
-    pub(super) milestones: Vec<Milestone>,
 }
 
-impl Consensus {
-    pub(super) fn boot(disk: &[Stored<Record>], ctx: &mut impl Host) -> Self {
+impl HotStuff {
+    pub(super) fn recover(disk: &[Record], ctx: &mut Context<'_, '_>) -> Self {
         let cluster = ctx.cluster();
         let mut replica = Self {
             cluster,
@@ -89,16 +85,12 @@ impl Consensus {
             height: 0,
             told: 0,
             timeouts: Timeouts::new(cluster),
-            pacemaker: Pacemaker::new(ctx.pacing(), cluster),
             is_polling: false,
             poll: IdlePoll::default(),
             is_booting: true,
-            milestones: Vec::new(),
         };
-        for stored in disk {
-            if let Stored::Intact(record) = stored {
-                replica.replay(record, ctx);
-            }
+        for record in disk {
+            replica.replay(record, ctx);
         }
         replica.is_booting = false;
         replica.view = replica.view.max(replica.voted).max(replica.high.block.view + 1);
@@ -114,7 +106,7 @@ impl Consensus {
     }
 
     /// Takes up what one record says. A block after one that is damaged is fetched again.
-    fn replay(&mut self, record: &Record, ctx: &mut impl Host) {
+    fn replay(&mut self, record: &Record, ctx: &mut Context<'_, '_>) {
         match record {
             Record::Block(block) if self.knows(block.header.parent) => {
                 if block.signature.signer() == ctx.me() {
@@ -131,35 +123,8 @@ impl Consensus {
         }
     }
 
-    pub(super) fn on_requests(&mut self, ctx: &mut impl Host) {
-        self.propose(ctx);
-        self.watch(ctx);
-    }
-
-    pub(super) fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut impl Host) {
-        match message {
-            _ if !self.cluster.contains(from) => {}
-            Message::Proposal(block) => self.on_block(from, block, ctx),
-            Message::Vote { block, signature } => self.on_vote(block, signature, ctx),
-            Message::Timeout(timeout) => self.on_timeout(from, &timeout, true, ctx),
-            Message::CatchUp(timeout) => self.on_timeout(from, &timeout, false, ctx),
-            Message::Fetch { block, committed } => self.on_fetch(from, block, committed, ctx),
-            Message::Blocks(blocks) => self.on_blocks(from, &blocks, ctx),
-            Message::Request(_) | Message::Reply(_) => {}
-        }
-        self.watch(ctx);
-    }
-
-    pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut impl Host) {
-        match timer {
-            Timer::View => self.on_view_timeout(ctx),
-            Timer::Idle => self.on_idle(ctx),
-        }
-        self.watch(ctx);
-    }
-
-    fn is_of_leader(&self, block: &Block) -> bool {
-        block.signature.signer() == self.pacemaker.leader(block.header.view)
+    fn is_of_leader(block: &Block, ctx: &Context<'_, '_>) -> bool {
+        block.signature.signer() == ctx.leader(block.header.view)
     }
 
     fn knows(&self, block: Fingerprint) -> bool {
@@ -179,14 +144,14 @@ impl Consensus {
     }
 
     /// Asks a replica for a block, and for what is between that and the last committed one.
-    pub(super) fn fetch(&mut self, from: NodeId, block: Fingerprint, ctx: &mut impl Host) {
-        if ctx.may_ask(&mut self.asked) {
+    pub(super) fn fetch(&mut self, from: NodeId, block: Fingerprint, ctx: &mut Context<'_, '_>) {
+        if self.asked.again(ctx.config().view_change_timeout, ctx) {
             ctx.send(from, Message::Fetch { block, committed: self.committed.view });
         }
     }
 
     /// Asks for the block of the highest certificate, if that is lacking.
-    pub(super) fn fetch_wanted(&mut self, attempt: u32, ctx: &mut impl Host) {
+    pub(super) fn fetch_wanted(&mut self, attempt: u32, ctx: &mut Context<'_, '_>) {
         if let Some(wanted) = &self.wanted
             && let Some(vote) = wanted.votes.get(attempt as usize % wanted.votes.len().max(1))
         {
@@ -194,13 +159,20 @@ impl Consensus {
         }
     }
 
-    fn on_fetch(&self, from: NodeId, block: Fingerprint, committed: View, ctx: &mut impl Host) {
+    pub(super) fn on_fetch(
+        &self,
+        from: NodeId,
+        block: Fingerprint,
+        committed: View,
+        ctx: &mut Context<'_, '_>,
+    ) {
         let mut chain: Vec<_> = self.branch(block, committed).map(Arc::clone).collect();
         chain.reverse();
         chain.truncate(MOST_FETCHED);
 
         // The next part begins after the asker's last commit, so this one goes on until it proves the commit of its blocks.
-        let part = ctx.part(chain.iter().map(Arc::as_ref));
+        let sizes = chain.iter().map(|block| block.payload.requests().as_slice().len());
+        let part = catch_up::blocks(sizes, 1, ctx);
         let proves = |end: &usize| chain[end - 4].header.view + 2 == chain[end - 2].header.view;
         chain.truncate((part + 3..chain.len()).find(proves).unwrap_or(chain.len()));
         if !chain.is_empty() {
@@ -208,7 +180,12 @@ impl Consensus {
         }
     }
 
-    fn on_blocks(&mut self, from: NodeId, blocks: &[Arc<Block>], ctx: &mut impl Host) {
+    pub(super) fn on_blocks(
+        &mut self,
+        from: NodeId,
+        blocks: &[Arc<Block>],
+        ctx: &mut Context<'_, '_>,
+    ) {
         let before = self.blocks.len();
         self.asked.answered();
         blocks.iter().for_each(|block| self.on_block(from, Arc::clone(block), ctx));
@@ -227,11 +204,11 @@ impl Consensus {
         std::iter::successors(get(&block), move |block| get(&block.header.parent))
     }
 
-    fn on_block(&mut self, from: NodeId, block: Arc<Block>, ctx: &mut impl Host) {
+    pub(super) fn on_block(&mut self, from: NodeId, block: Arc<Block>, ctx: &mut Context<'_, '_>) {
         let header = block.header;
         // With reputation, a replica that is behind does not know the leaders. It checks them when it votes.
-        let is_genuine = (self.is_of_leader(&block) || !self.pacemaker.is_fixed())
-            && ctx.is_sound(&block)
+        let is_genuine = (Self::is_of_leader(&block, ctx) || !ctx.pacemaker().is_fixed())
+            && block.is_sound()
             && self.is_certified(&block.justify);
         if !is_genuine || self.knows(header.id()) {
             return;
@@ -251,7 +228,7 @@ impl Consensus {
     }
 
     /// Adds a block whose parent is known, and votes for it if that is safe.
-    fn add(&mut self, block: Arc<Block>, ctx: &mut impl Host) {
+    fn add(&mut self, block: Arc<Block>, ctx: &mut Context<'_, '_>) {
         ctx.persist(Record::Block(Arc::clone(&block)));
         self.blocks.insert(block.header.id(), Arc::clone(&block));
         self.learn(&block.justify, true, ctx);
@@ -263,7 +240,7 @@ impl Consensus {
 
     /// Votes for a block of the current view that extends the locked one, or has a certificate of a
     /// later view (`safeNode`, Algorithm 1).
-    fn vote(&mut self, block: &Arc<Block>, ctx: &mut impl Host) {
+    fn vote(&mut self, block: &Arc<Block>, ctx: &mut Context<'_, '_>) {
         let header = block.header;
         if header.view > self.view {
             self.early.insert(header.view, Arc::clone(block));
@@ -274,25 +251,27 @@ impl Consensus {
         }
         let is_safe = block.justify.block.view >= self.locked || ctx.mutant("H03");
         let may_vote =
-            header.view == self.view && header.view > self.voted && self.is_of_leader(block);
+            header.view == self.view && header.view > self.voted && Self::is_of_leader(block, ctx);
         if !is_safe || !may_vote || self.timeouts.has_given_up(ctx.me(), header.view) {
             return;
         }
         self.voted = header.view;
         ctx.persist(Record::Vote { voted: self.voted, locked: self.locked });
         let signature = ctx.signer().sign("vote", &header);
-        ctx.send(
-            self.pacemaker.leader(header.view + 1),
-            Message::Vote { block: header, signature },
-        );
+        ctx.send(ctx.leader(header.view + 1), Message::Vote { block: header, signature });
     }
 
     /// Collects votes as the leader of the next view.
-    fn on_vote(&mut self, block: Header, signature: Signature, ctx: &mut impl Host) {
+    pub(super) fn on_vote(
+        &mut self,
+        block: Header,
+        signature: Signature,
+        ctx: &mut Context<'_, '_>,
+    ) {
         let next = block.view + 1;
         let is_due = next >= self.view && block.view <= self.view + VIEWS_AHEAD;
         if !is_due
-            || self.pacemaker.leader(next) != ctx.me()
+            || ctx.leader(next) != ctx.me()
             || !self.cluster.contains(signature.signer())
             || !signature.covers("vote", &block)
         {
@@ -315,7 +294,7 @@ impl Consensus {
         &mut self,
         certificate: &Arc<Certificate>,
         is_carried: bool,
-        ctx: &mut impl Host,
+        ctx: &mut Context<'_, '_>,
     ) {
         let header = certificate.block;
         let Some(block) = self.blocks.get(&header.id()).cloned() else {
@@ -327,8 +306,7 @@ impl Consensus {
         };
         if header.view > self.high.block.view {
             self.high = Arc::clone(certificate);
-            let id = header.id();
-            self.milestones.push(Milestone::Certified { view: header.view, height: 0, block: id });
+            ctx.certified(header.view, Id::of(&header.id()));
         }
         self.locked = self.locked.max(block.justify.block.view);
         if let Some(committed) = self.committed_by(&block, ctx) {
@@ -350,7 +328,7 @@ impl Consensus {
 
     /// The block that a certificate of `block` commits: the first of three certified blocks of
     /// successive views (section 5).
-    fn committed_by(&self, block: &Arc<Block>, ctx: &impl Host) -> Option<Arc<Block>> {
+    fn committed_by(&self, block: &Arc<Block>, ctx: &Context<'_, '_>) -> Option<Arc<Block>> {
         let parent = self.blocks.get(&block.header.parent)?;
         let follows = |one: &Block, other: &Block| one.header.view + 1 == other.header.view;
         if ctx.mutant("H02") && follows(parent, block) {
@@ -362,26 +340,23 @@ impl Consensus {
     }
 
     /// Commits a block with those before it.
-    fn commit(&mut self, last: &Arc<Block>, ctx: &mut impl Host) {
+    fn commit(&mut self, last: &Arc<Block>, ctx: &mut Context<'_, '_>) {
         let mut blocks: Vec<_> =
             self.branch(last.header.id(), self.committed.view).map(Arc::clone).collect();
         blocks.reverse();
         for block in blocks {
             self.height += 1;
-            let id = block.header.id();
-            self.milestones.push(Milestone::Committed { height: self.height, block: id });
             let voters = || block.justify.votes.iter().map(Signature::signer).collect();
-            self.pacemaker.commit(block.header.view, voters);
-            ctx.execute(&block, self.height, self.is_booting);
+            ctx.pacemaker().commit(block.header.view, voters);
+            ctx.commit(Id::of(&block.header.id()), &block.payload);
         }
         self.committed = last.header;
-        self.pacemaker.succeed();
+        ctx.pacemaker().succeed();
         self.poll.reset();
-        ctx.announce(ProtocolEvent::Committed { index: self.height });
     }
 
     /// Begins a view.
-    pub(super) fn enter(&mut self, view: View, ctx: &mut impl Host) {
+    pub(super) fn enter(&mut self, view: View, ctx: &mut Context<'_, '_>) {
         let before = std::mem::replace(&mut self.view, view);
         self.votes.retain(|block, _| block.view + 1 >= view);
         self.early = self.early.split_off(&view);
@@ -393,25 +368,25 @@ impl Consensus {
         self.propose(ctx);
     }
 
-    fn announce_leader(&self, before: Option<View>, ctx: &mut impl Host) {
-        let turn = self.pacemaker.turn(self.view);
-        let is_new = before.is_none_or(|before| self.pacemaker.turn(before) != turn);
-        if is_new && self.pacemaker.leader(self.view) == ctx.me() {
+    fn announce_leader(&self, before: Option<View>, ctx: &mut Context<'_, '_>) {
+        let turn = ctx.pacemaker().turn(self.view);
+        let is_new = before.is_none_or(|before| ctx.pacemaker().turn(before) != turn);
+        if is_new && ctx.leader(self.view) == ctx.me() {
             ctx.announce(ProtocolEvent::Leader { term: turn + 1 });
         }
     }
 
     /// Whether anything is left to commit, or to tell others of.
-    pub(super) fn has_work(&self, ctx: &impl Host) -> bool {
-        let open = |block: &Arc<Block>| block.header.content != Batch::Null.digest();
+    pub(super) fn has_work(&self, ctx: &Context<'_, '_>) -> bool {
+        let open = |block: &Arc<Block>| !block.payload.is_empty();
         ctx.has_requests() || self.branch(self.high.block.id(), self.told).any(open)
     }
 
     /// As leader, extends the block of the highest certificate. Blocks without requests follow only
     /// until the last request is committed everywhere.
-    fn propose(&mut self, ctx: &mut impl Host) {
+    pub(super) fn propose(&mut self, ctx: &mut Context<'_, '_>) {
         let view = self.view;
-        if self.pacemaker.leader(view) != ctx.me()
+        if ctx.leader(view) != ctx.me()
             || self.proposed >= view
             || self.timeouts.has_given_up(ctx.me(), view)
             || !self.has_work(ctx)
@@ -420,8 +395,8 @@ impl Consensus {
         }
         self.proposed = view;
         let tail = self.branch(self.high.block.id(), self.committed.view);
-        let content = ctx.offer(tail.map(Arc::as_ref));
-        let block = Arc::new(Block::with(view, Arc::clone(&self.high), content, ctx.signer()));
+        let payload = ctx.next_payload(tail.map(|block| &block.payload));
+        let block = Arc::new(Block::new(view, Arc::clone(&self.high), payload, ctx.signer()));
         self.add(Arc::clone(&block), ctx);
         // Only votes count, so a second proposal after a crash does no harm.
         ctx.wait_for(DiskMark::NONE);

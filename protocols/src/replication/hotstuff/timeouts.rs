@@ -4,8 +4,8 @@ use sim_core::id::{Cluster, NodeId};
 use sim_core::order::Order as _;
 use sim_core::time::Time;
 
+use super::Context;
 use super::Timer;
-use super::host::Host;
 use super::message::View;
 
 /// What a replica knows of who gave up.
@@ -30,7 +30,7 @@ impl Timeouts {
     }
 
     /// A view began: its time starts anew, if there is something to commit.
-    pub(super) fn restart(&mut self, ctx: &mut impl Host) {
+    pub(super) fn restart(&mut self, ctx: &mut Context<'_, '_>) {
         if self.due.take().is_some() {
             ctx.cancel_timer(Timer::View);
         }

@@ -9,18 +9,18 @@ use std::sync::Arc;
 use sim_core::id::NodeId;
 use sim_core::protocol_event::ProtocolEvent;
 
+use super::Context;
 use super::Timer;
-use super::host::Host;
 use super::message::{Message, Timeout};
-use super::replica::Consensus;
+use super::replica::HotStuff;
 
-impl Consensus {
+impl HotStuff {
     /// Runs the timer while there is something to commit.
-    pub(super) fn watch(&mut self, ctx: &mut impl Host) {
+    pub(super) fn watch(&mut self, ctx: &mut Context<'_, '_>) {
         let has_work = self.has_work(ctx);
         match self.timeouts.due {
             None if has_work => {
-                let patience = self.pacemaker.timeout();
+                let patience = ctx.pacemaker().timeout();
                 self.timeouts.due = Some(ctx.elapsed() + patience);
                 ctx.set_timer(Timer::View, patience);
             }
@@ -32,12 +32,12 @@ impl Consensus {
         }
         if !has_work && !self.is_polling {
             self.is_polling = true;
-            ctx.set_timer(Timer::Idle, ctx.timeout());
+            ctx.set_timer(Timer::Idle, ctx.config().view_change_timeout);
         }
     }
 
     /// Nothing was to be committed for a while: it may have missed something.
-    pub(super) fn on_idle(&mut self, ctx: &mut impl Host) {
+    pub(super) fn on_idle(&mut self, ctx: &mut Context<'_, '_>) {
         self.is_polling = false;
         if !self.has_work(ctx)
             && let Some(other) = self.poll.look(ctx.me(), self.cluster)
@@ -47,7 +47,7 @@ impl Consensus {
         }
     }
 
-    pub(super) fn on_view_timeout(&mut self, ctx: &mut impl Host) {
+    pub(super) fn on_view_timeout(&mut self, ctx: &mut Context<'_, '_>) {
         if self.timeouts.due.is_none_or(|due| ctx.elapsed() < due) {
             return;
         }
@@ -58,18 +58,18 @@ impl Consensus {
     }
 
     /// Gives the current view up, and tells all others.
-    fn leave(&mut self, ctx: &mut impl Host) {
+    fn leave(&mut self, ctx: &mut Context<'_, '_>) {
         self.timeouts.give_up(ctx.me(), self.view);
         self.say_timeout(ctx);
         self.count_timeouts(ctx);
     }
 
-    fn timeout(&self, ctx: &impl Host) -> Arc<Timeout> {
+    fn timeout(&self, ctx: &Context<'_, '_>) -> Arc<Timeout> {
         let view = self.timeouts.given_up[ctx.me().index()];
         Arc::new(Timeout::new(view, Arc::clone(&self.high), ctx.signer()))
     }
 
-    pub(super) fn say_timeout(&self, ctx: &mut impl Host) {
+    pub(super) fn say_timeout(&self, ctx: &mut Context<'_, '_>) {
         let timeout = self.timeout(ctx);
         ctx.broadcast(Message::Timeout(timeout));
     }
@@ -80,7 +80,7 @@ impl Consensus {
         from: NodeId,
         timeout: &Timeout,
         asks: bool,
-        ctx: &mut impl Host,
+        ctx: &mut Context<'_, '_>,
     ) {
         let Timeout { view, high, signature } = timeout;
         let is_genuine = signature.signer() == from
@@ -105,16 +105,16 @@ impl Consensus {
         self.count_timeouts(ctx);
     }
 
-    fn count_timeouts(&mut self, ctx: &mut impl Host) {
+    fn count_timeouts(&mut self, ctx: &mut Context<'_, '_>) {
         let (by_quorum, by_some) =
             (self.timeouts.given_up_by(self.quorum), self.timeouts.given_up_by(self.liars + 1));
-        let next = self.pacemaker.end_of_turn(by_quorum) + 1;
+        let next = ctx.pacemaker().end_of_turn(by_quorum) + 1;
         // A quorum has left this leader, also for a replica that saw one more of its views.
         // Views begin at 1: the 0 of an idle poll means that its sender has given up none.
         let has_left = by_quorum > 0 && next > self.view;
         if by_quorum >= self.view || has_left {
             self.timeouts.give_up(ctx.me(), by_quorum.max(self.view));
-            self.pacemaker.fail();
+            ctx.pacemaker().fail();
             ctx.announce(ProtocolEvent::ViewChanged { term: next });
             self.enter(next, ctx);
         } else if by_some >= self.view && !self.timeouts.has_given_up(ctx.me(), by_some) {

@@ -18,7 +18,6 @@ use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
@@ -27,8 +26,7 @@ use sim_core::protocol::{
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants, Reply};
-use super::ordering::config::Submission;
-use super::ordering::pacing::{self, Rules, Turns};
+use super::ordering::pacing::Growth;
 use super::ordering::{client::ServesClients, wire::payloads};
 use super::pbft::{certificates, message::Request};
 use crate::problem::log::{AGREEMENT, Command, DURABILITY, Log, PREFIX_AGREEMENT, TERMINATION};
@@ -145,18 +143,12 @@ impl Protocol for Mysticeti {
         settings: "view_change_timeout = \"200ms\"\nleaders = 1\nleader_views = 1\nbatch = 512",
     }];
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(Submission::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[Turns::KEYS, Rules::KEYS];
     type Problem = Log;
     type Config = Config;
     type Message = Message;
     type Timer = Timer;
     type Record = Record;
     type Monitor = Invariants;
-
-    fn quorum_size(_: &Config, cluster: Cluster) -> Option<u32> {
-        Some(super::more_than_two_thirds(cluster))
-    }
 
     fn contract(_: &Config, cluster: Cluster) -> Contract {
         let f = certificates::liars(cluster);
@@ -168,26 +160,27 @@ impl Protocol for Mysticeti {
         }
     }
 
-    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
-        pacing::errors(extras)
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
-        config.config_errors(cluster)
+        [
+            config.config_errors(cluster),
+            Vec::from_iter(config.timeout_factor.and_then(Growth::error)),
+        ]
+        .concat()
     }
 
-    fn describe(config: &Config, extras: &Extras) -> Description<Self> {
-        let mut description = Description::default();
+    fn describe(config: &Config, cluster: Cluster) -> Description<Self> {
+        let mut description = Description::<Self>::default();
+        description.quorum_size = Some(super::more_than_two_thirds(cluster));
 
         description.signing = Some("a block is one signature");
 
-        description.pacing = Some(config.pacing(extras));
+        description.pacing = Some(config.pacing());
 
         description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
-        match Client::boot(ctx.extras().settings::<Submission>().submit, ctx) {
+        match Client::boot(ctx.config().submit, ctx) {
             Some(client) => Self::Client(client),
             None => Self::Replica(Box::new(Replica::boot(disk, ctx))),
         }

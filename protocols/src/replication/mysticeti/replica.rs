@@ -19,7 +19,6 @@ use super::{Context, Timer};
 use crate::replication::catch_up::Asked;
 use crate::replication::chain::{Milestone, Transactions};
 use crate::replication::more_than_two_thirds;
-use crate::replication::ordering::config::Submission;
 use crate::replication::pbft::message::Batch;
 
 /// For how many rounds a request stays in the share of one replica, which may be censoring it.
@@ -89,7 +88,7 @@ impl Replica {
             quorum,
             dag: Dag::new(cluster, quorum, ctx.mutant("D04")),
             leaders: Leaders::new(cluster, quorum, ctx.config().leaders)
-                .with_rounds_of_turn(ctx.config().pacing(ctx.extras()).leader_views),
+                .with_rounds_of_turn(ctx.config().pacing().leader_views),
             last: None,
             referred: vec![0; cluster.n as usize],
             since: ctx.elapsed(),
@@ -103,7 +102,7 @@ impl Replica {
             last_asked: NodeId(0),
             repeats: 0,
             height: 0,
-            transactions: Transactions::new(ctx.extras().settings::<Submission>().submit),
+            transactions: Transactions::new(ctx.config().submit),
             has_retries: false,
             is_booting: true,
             milestones: Vec::new(),
@@ -315,7 +314,7 @@ impl Replica {
                     self.failures = 0;
                 }
             } else {
-                let timeout = ctx.config().pacing(ctx.extras()).timeout_after(self.failures);
+                let timeout = ctx.config().pacing().timeout_after(self.failures);
                 let until = self.since + timeout;
                 if ctx.elapsed() < until {
                     return self.wait(until, ctx);

@@ -1,6 +1,5 @@
 //! The client of an ordering protocol, and the replies that it accepts.
 
-use sim_core::benchmark::Benchmark;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::map::SortedMap;
 use sim_core::protocol::{Context, Protocol};
@@ -86,7 +85,7 @@ impl Client {
     ) -> Option<Self> {
         let client = ctx.client()?;
         let home = (submit == Some(Submit::One)).then(|| ctx.nearest(client));
-        let is_benchmark = ctx.extras().settings::<Benchmark>().is_set();
+        let is_benchmark = ctx.groups().benchmark.is_set();
         let routing =
             home.filter(|_| is_benchmark).map(|it| Box::new(Routing::new(it, ctx.cluster())));
         Some(Self { home, routing, ..Self::default() })

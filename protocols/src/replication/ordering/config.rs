@@ -2,8 +2,10 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::ExtraKeys;
+use sim_core::pacing::Pacing;
 use sim_core::time::Duration;
+
+use super::pacing::{self, Growth};
 
 /// Receivers of a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
@@ -14,19 +16,6 @@ pub enum Submit {
     All,
     /// The nearest replica proposes it, and answers with a proof of the commit. A retry goes to the next replica.
     One,
-}
-
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct Submission {
-    /// Replicas to which a client sends a request; default: all.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    pub(crate) submit: Option<Submit>,
-}
-
-impl Submission {
-    pub(crate) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["submit"]);
 }
 
 /// How requests reach the replicas that execute them.
@@ -68,6 +57,27 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub submit: Option<Submit>,
+    /// Number of views in a row with one leader, which loses the rest of them at a timeout; default: the fewest with which
+    /// the protocol stays live.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1), extend("x-drawn" = false))]
+    pub leader_views: Option<u32>,
+    /// Factor by which failed views lengthen the timeout until the next commit, from 1 to 10, or "none"; default: 2.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub timeout_factor: Option<Growth>,
+    /// Number of failed views for each such step; default: 1, or the protocol's own without `timeout_factor`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1), extend("x-drawn" = false))]
+    pub growth_after: Option<u32>,
+    /// Maximum number of such steps; default: 8, or the protocol's own without `timeout_factor`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(max = 64), extend("x-drawn" = false))]
+    pub growth_steps: Option<u32>,
+    /// Whether a leader that has failed is passed over until it votes again; default: false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub leader_reputation: Option<bool>,
 }
 
 impl Default for Config {
@@ -78,11 +88,38 @@ impl Default for Config {
             mempool: Mempool::Local,
             batch_delay: Duration::from_millis(100),
             submit: None,
+            leader_views: None,
+            timeout_factor: None,
+            growth_after: None,
+            growth_steps: None,
+            leader_reputation: None,
         }
     }
 }
 
 impl Config {
+    /// The default pacing of a protocol, with what these settings change.
+    pub(crate) fn pacing(&self, own: Pacing) -> Pacing {
+        let own = own.with_timeout(self.view_change_timeout);
+        let mut pacing =
+            pacing::with_growth(own, self.timeout_factor, self.growth_after, self.growth_steps);
+        pacing.leader_views = self.leader_views.unwrap_or(own.leader_views);
+        pacing.has_reputation = self.leader_reputation.unwrap_or(own.has_reputation);
+        pacing
+    }
+
+    /// The first key of the pacemaker that is set.
+    pub(super) fn key_of_pacemaker(&self) -> Option<&'static str> {
+        let keys = [
+            ("leader_views", self.leader_views.is_some()),
+            ("leader_reputation", self.leader_reputation.is_some()),
+            ("timeout_factor", self.timeout_factor.is_some()),
+            ("growth_after", self.growth_after.is_some()),
+            ("growth_steps", self.growth_steps.is_some()),
+        ];
+        keys.into_iter().find(|(_, is_set)| *is_set).map(|(key, _)| key)
+    }
+
     /// Where clients submit. A shared mempool exists so that only one replica has to send a request to the others.
     pub(super) const fn receivers(&self) -> Option<Submit> {
         match self.mempool {

@@ -1,16 +1,15 @@
 //! What the handlers of an ordering protocol can do.
 
-use std::collections::BTreeMap;
 use std::ops::Deref;
 
 use sim_core::id::NodeId;
 use sim_core::protocol::{self, DiskMark};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Draw;
-use sim_core::time::{Duration, Time};
+use sim_core::time::Duration;
 
 use super::config::Mempool;
-use super::envelope::{Content, Envelope, Owner, Record, Timer};
+use super::envelope::{Envelope, Owner, Record, Timer};
 use super::invariants::Milestone;
 use super::mempool::SharedMempool;
 use super::pacemaker::Pacemaker;
@@ -31,8 +30,6 @@ pub(super) struct Layer {
     /// The number of committed blocks.
     pub(super) height: u64,
     pub(super) is_booting: bool,
-    /// When each running timer of the protocol is due, by the digest of its name.
-    pub(super) timers: BTreeMap<Id, Time>,
     /// What the invariants have to check after this step.
     pub(super) milestones: Vec<Milestone>,
 }
@@ -54,6 +51,11 @@ impl<'b, P: OrderingProtocol> Deref for Context<'_, 'b, P> {
 }
 
 impl<P: OrderingProtocol> Context<'_, '_, P> {
+    /// Returns the protocol's [own settings](OrderingProtocol::Settings).
+    pub fn settings(&self) -> &P::Settings {
+        &self.config().own
+    }
+
     /// Returns whether requests may be waiting for a commit. With `submit = "one"` and a local mempool that is always so,
     /// because a replica cannot know of the requests at the others.
     pub fn has_requests(&self) -> bool {
@@ -140,12 +142,12 @@ impl<P: OrderingProtocol> Context<'_, '_, P> {
 
     /// Sends a message to a replica, which may be this one.
     pub fn send(&mut self, to: NodeId, message: P::Message) {
-        self.inner.send(to, Envelope(Content::Protocol(message)));
+        self.inner.send(to, Envelope::new(message));
     }
 
     /// Sends a message to all other replicas.
     pub fn broadcast(&mut self, message: P::Message) {
-        self.inner.broadcast(Envelope(Content::Protocol(message)));
+        self.inner.broadcast(Envelope::new(message));
     }
 
     /// Sends a message to all replicas, including this one. Its own copy takes no time, but waits for the disk like the others.
@@ -156,23 +158,12 @@ impl<P: OrderingProtocol> Context<'_, '_, P> {
 
     /// Starts a timer, or restarts it if it runs.
     pub fn set_timer(&mut self, timer: P::Timer, after: Duration) {
-        self.layer.timers.insert(Id::of(&timer), self.inner.elapsed() + after);
-        self.inner.set_timer(Timer(Owner::Protocol(timer)), after);
+        self.inner.set_timer(Timer::new(timer), after);
     }
 
     /// Stops a timer, if it runs.
     pub fn cancel_timer(&mut self, timer: P::Timer) {
-        self.layer.timers.remove(&Id::of(&timer));
-        self.inner.cancel_timer(Timer(Owner::Protocol(timer)));
-    }
-
-    /// Whether an expiry counts. While it waited for the CPU, the protocol may have cancelled or restarted the timer.
-    pub(super) fn take_expired(&mut self, timer: P::Timer) -> bool {
-        let Some(due) = self.layer.timers.remove(&Id::of(&timer)) else { return false };
-        if self.elapsed() < due {
-            self.set_timer(timer, due.since(self.elapsed()));
-        }
-        self.elapsed() >= due
+        self.inner.cancel_timer(Timer::new(timer));
     }
 
     /// Appends a record to the disk. Later messages and replies leave only when it is durable.

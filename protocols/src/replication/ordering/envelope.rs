@@ -39,6 +39,30 @@ impl<P: OrderingProtocol> Envelope<P> {
     /// The names of all kinds, and their number. The length of an array cannot depend on `P`.
     const NAMES: &'static ([&'static str; MOST_KINDS], usize) =
         &joined([CLIENT_KINDS, P::Message::KINDS, mempool::Message::KINDS]);
+
+    /// Wraps a message of the protocol.
+    pub const fn new(message: P::Message) -> Self {
+        Self(Content::Protocol(message))
+    }
+
+    /// Returns the message of the protocol; `None` for one of the layer.
+    pub const fn message(&self) -> Option<&P::Message> {
+        if let Content::Protocol(message) = &self.0 { Some(message) } else { None }
+    }
+}
+
+impl<T> Timer<T> {
+    /// Wraps a timer of the protocol.
+    pub const fn new(timer: T) -> Self {
+        Self(Owner::Protocol(timer))
+    }
+}
+
+impl<P: OrderingProtocol> Record<P> {
+    /// Returns the record of the protocol; `None` for one of the layer.
+    pub const fn record(&self) -> Option<&P::Record> {
+        if let Owner::Protocol(record) = &self.0 { Some(record) } else { None }
+    }
 }
 
 const fn joined(lists: [&[&'static str]; 3]) -> ([&'static str; MOST_KINDS], usize) {

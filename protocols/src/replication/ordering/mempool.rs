@@ -8,6 +8,7 @@
 //! proposal lists its certificates, and batches are kept for ever.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Deref;
 
 use sim_core::coverage::CoverageMark;
 use sim_core::id::{NodeId, NodeSet, OpId};
@@ -58,7 +59,7 @@ pub(super) enum Timer {
 }
 
 /// A protocol whose messages, timers and records include those of the mempool.
-pub(super) trait Host: ServesClients<Config = Config> {
+pub(super) trait Host: ServesClients<Config: Deref<Target = Config>> {
     const MESSAGE: fn(Message) -> Self::Message;
     const TIMER: fn(Timer) -> Self::Timer;
     const RECORD: fn(Batch) -> Self::Record;

@@ -11,12 +11,14 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use sim_core::audit::RestartCheck;
-use sim_core::extras::ExtraKeys;
+use serde::de::DeserializeOwned;
+use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::id::{Cluster, NodeId};
 use sim_core::message::{Forger, Lie};
 use sim_core::pacing::Pacing;
 use sim_core::protocol::Mutant;
+use sim_core::rising::{Readings, RisingNumber};
+use sim_core::section::Section;
 
 use super::pbft::certificates;
 
@@ -58,14 +60,18 @@ pub trait OrderingProtocol: Clone + Debug + Hash + Send + 'static {
     const SUMMARY: &'static str;
     /// Bugs that can be planted in a build with the feature `mutants`.
     const MUTANTS: &'static [Mutant] = &[];
+    /// Numbers that never fall, as [`rising`](Self::rising) reports them.
+    const RISING: &'static [RisingNumber] = &[];
+    /// The most replicas with which a run under default settings ends within 4 GB.
+    const MOST_NODES: u32 = 500;
     /// Whether leaders take turns without any fault. A change of the leader is then no failover.
     const ROTATES_LEADER: bool = true;
     /// Its default pacing, if it takes its leaders and timeouts from the [`Pacemaker`]. It then has the settings of
     /// that, and a comparison gives it the same pacing as the other sides.
     const PACING: Option<Pacing> = None;
-    /// Settings beside those of [`Config`]. A handler reads them with `ctx.extras().settings()`.
-    const SETTINGS: Option<ExtraKeys> = None;
 
+    /// Its own keys beside those of [`Config`], which a handler reads with [`Context::settings`]; `()` if it has none.
+    type Settings: Section + DeserializeOwned;
     /// Messages between replicas: an enum that is described by [`wire!`](crate::wire).
     type Message: Wire + Kinds + Clone + Debug + Hash + Send;
     /// The names of its timers.
@@ -116,4 +122,10 @@ pub trait OrderingProtocol: Clone + Debug + Hash + Send + 'static {
 
     /// Says what must survive a restart, by comparing the replica with one that has booted from its disk.
     fn check_restart(&self, _restarted: &Self, _check: &mut RestartCheck<'_, Ordered<Self>>) {}
+
+    /// Says what must justify the step that led to this state. The layer checks the answers to clients itself.
+    fn check_step(&self, _step: &mut StepCheck<'_, Ordered<Self>>) {}
+
+    /// Reports the numbers of [`RISING`](Self::RISING) as they are now.
+    fn rising(&self, _readings: &mut Readings<'_>) {}
 }

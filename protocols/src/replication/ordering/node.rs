@@ -6,13 +6,14 @@ use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
 use sim_core::protocol::{
     self, Assumptions, ConfigError, Contract, Description, Mutant, Protocol, Stored, Traits,
 };
+use sim_core::rising::{Readings, RisingNumber};
+use sim_core::section::Both;
 
 use super::OrderingProtocol;
 use super::client::{Client, Reply, ServesClients};
@@ -23,7 +24,7 @@ use super::envelope::{Content, Envelope, Owner, Record, Timer};
 use super::invariants::Invariants;
 use super::mempool::{self, BATCH_FETCHED, SharedMempool};
 use super::pacemaker::Pacemaker;
-use super::pacing::{self, Reputation, Rules, Turns};
+use super::pacing::Growth;
 use super::transactions::Transactions;
 use super::wire::payloads;
 use crate::problem::log::{Command, Log};
@@ -84,55 +85,47 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         CoverageMark::RETRY_ANSWERED,
         BATCH_FETCHED,
     ];
+    const RISING: &'static [RisingNumber] = P::RISING;
     const TRAITS: Traits = Traits {
         clients_on_network: true,
         rotates_leader: P::ROTATES_LEADER,
         event_cost: 2,
-        most_nodes: 500,
+        most_nodes: P::MOST_NODES,
         ..Traits::USUAL
     };
-    const EXTRA_KEYS: Option<ExtraKeys> = P::SETTINGS;
-    const MORE_KEYS: &'static [ExtraKeys] =
-        if P::PACING.is_some() { &[Turns::KEYS, Rules::KEYS, Reputation::KEYS] } else { &[] };
     const PAYLOADS: Option<fn(&Envelope<P>) -> usize> = Some(payloads);
     type Problem = Log;
-    type Config = Config;
+    type Config = Both<Config, P::Settings>;
     type Message = Envelope<P>;
     type Timer = Timer<P::Timer>;
     type Record = Record<P>;
     type Monitor = Invariants;
 
-    fn quorum_size(_: &Config, cluster: Cluster) -> Option<u32> {
-        Some(P::quorum(cluster))
-    }
-
-    fn contract(_: &Config, cluster: Cluster) -> Contract {
+    fn contract(config: &Self::Config, cluster: Cluster) -> Contract {
         let f = P::faults(cluster);
         let safety = Assumptions { byzantine: f, forgetful: f, ..Assumptions::CRASH_RECOVERY };
+        // A leader needs some views in a row to commit, and a crashed replica can take each of a shorter turn.
+        let is_hasty =
+            P::PACING.is_some_and(|own| config.pacing(own).leader_views < own.leader_views);
         Contract {
             promise: Promise(Log::PROPERTIES.to_vec()),
             safety,
-            liveness: Assumptions { faulty: f, ..safety },
+            liveness: Assumptions { faulty: if is_hasty { 0 } else { f }, ..safety },
         }
     }
 
-    fn refine_contract(contract: &mut Contract, _: Cluster, extras: &Extras) {
-        if P::PACING.is_some_and(|own| pacing::of(own, extras).leader_views < own.leader_views) {
-            contract.liveness.faulty = 0;
-        }
-    }
-
-    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
-        pacing::errors(extras)
-    }
-
-    fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
+    fn config_errors(config: &Self::Config, cluster: Cluster) -> Vec<ConfigError> {
         let mut errors = ConfigErrors::of(config);
         if config.mempool == Mempool::Shared && config.submit == Some(Submit::All) {
             errors.refuse("submit", "the clients of a shared mempool submit to one replica; remove submit, or set mempool = \"local\"");
         }
         if config.mempool == Mempool::Digests && config.submit == Some(Submit::One) {
             errors.refuse("submit", "digests need clients that submit to all replicas; remove submit, or set mempool = \"shared\"");
+        }
+
+        errors.0.extend(config.timeout_factor.and_then(Growth::error));
+        if let Some(key) = config.key_of_pacemaker().filter(|_| P::PACING.is_none()) {
+            errors.refuse(key, format!("{} does not use the pacemaker; remove {key}", P::NAME));
         }
 
         let least = (1..=Self::TRAITS.most_nodes).find(|n| P::faults(Cluster { n: *n }) > 0);
@@ -146,13 +139,13 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         errors.0
     }
 
-    fn describe(config: &Config, extras: &Extras) -> Description<Self> {
+    fn describe(config: &Self::Config, cluster: Cluster) -> Description<Self> {
         let mut description = Description::default();
 
         description.signing = Some("a certificate is one signature");
 
-        description.pacing =
-            P::PACING.map(|own| pacing::of(own.with_timeout(config.view_change_timeout), extras));
+        description.pacing = P::PACING.map(|own| config.pacing(own));
+        description.quorum_size = Some(P::quorum(cluster));
 
         description
     }
@@ -164,7 +157,7 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         }
 
         let usual = Pacing::USUAL.with_timeout(inner.config().view_change_timeout);
-        let pacing = Self::describe(inner.config(), inner.extras()).pacing.unwrap_or(usual);
+        let pacing = P::PACING.map_or(usual, |own| inner.config().pacing(own));
         let mut layer = Box::new(Layer {
             transactions: Transactions::new(submit),
             mempool: SharedMempool::new(P::quorum(inner.cluster())),
@@ -172,7 +165,6 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
             pacemaker: Pacemaker::new(pacing, inner.cluster()),
             height: 0,
             is_booting: true,
-            timers: Default::default(),
             milestones: Vec::new(),
         });
         let mut records = Vec::new();
@@ -247,12 +239,7 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
     fn on_timer(&mut self, timer: Self::Timer, inner: &mut protocol::Context<'_, Self>) {
         let Some((consensus, layer)) = self.begin_step() else { return };
         match timer.0 {
-            Owner::Protocol(timer) => {
-                let ctx = &mut Context { layer, inner };
-                if ctx.take_expired(timer) {
-                    consensus.on_timer(timer, ctx);
-                }
-            }
+            Owner::Protocol(timer) => consensus.on_timer(timer, &mut Context { layer, inner }),
             Owner::Mempool(timer) => {
                 layer.mempool.on_timer(timer, &mut layer.transactions, inner);
                 layer.mempool.execute(&mut layer.transactions, false, inner);
@@ -281,9 +268,18 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
     fn check_step(&self, step: &mut StepCheck<'_, Self>) {
         let quorum = P::quorum(step.cluster());
         step.require_heard(|_| quorum);
+        if let Some(consensus) = self.consensus() {
+            consensus.check_step(step);
+        }
     }
 
-    fn monitor(_: &Config, _: Cluster) -> Invariants {
+    fn rising(&self, readings: &mut Readings<'_>) {
+        if let Some(consensus) = self.consensus() {
+            consensus.rising(readings);
+        }
+    }
+
+    fn monitor(_: &Self::Config, _: Cluster) -> Invariants {
         Invariants::default()
     }
 }

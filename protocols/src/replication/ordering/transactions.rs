@@ -48,19 +48,6 @@ impl Transactions {
         true
     }
 
-    /// Offers the next batch of at most `most` requests, without those of the `pending` batches.
-    pub(crate) fn offer<'a, P: ServesClients>(
-        &self,
-        most: u32,
-        pending: impl IntoIterator<Item = &'a Batch>,
-        ctx: &mut Context<'_, P>,
-    ) -> Batch {
-        let pending = pending.into_iter().flat_map(Batch::as_slice).map(|request| request.op);
-        let batch = self.next(most, &pending.collect());
-        batch.count_proposal(batch.as_slice().len() >= most as usize, ctx);
-        batch
-    }
-
     /// Executes a committed batch and answers its clients. A replica that `is_booting` answers none: they were answered
     /// before its restart, or ask again.
     pub(crate) fn commit<P: ServesClients>(

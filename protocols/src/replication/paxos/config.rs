@@ -2,7 +2,6 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::ExtraKeys;
 use sim_core::id::Cluster;
 use sim_core::settings::ConfigError;
 use sim_core::time::{Duration, DurationRange};
@@ -40,6 +39,11 @@ pub struct Config {
     /// leader was busy.
     #[schemars(extend("x-needs" = "batch!=1"))]
     pub batch_delay: Duration,
+    /// Whether the leader proposes only to the quorum that accepted first, until that fails to answer. The others get
+    /// the chosen values in batches, which saves messages but no bandwidth; default: false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub thrifty: Option<bool>,
 }
 
 impl Default for Config {
@@ -51,6 +55,7 @@ impl Default for Config {
             first_leader: FirstLeader::Node(0),
             batch: 100,
             batch_delay: Duration::ZERO,
+            thrifty: None,
         }
     }
 }
@@ -80,18 +85,4 @@ impl Config {
         }
         errors.0
     }
-}
-
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Thrift {
-    /// Whether the leader proposes only to the quorum that accepted first, until that fails to answer. The others get
-    /// the chosen values in batches, which saves messages but no bandwidth; default: false.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    pub(super) thrifty: Option<bool>,
-}
-
-impl Thrift {
-    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["thrifty"]);
 }

@@ -7,7 +7,6 @@ use sim_core::map::{SortedMap, SortedSet};
 use sim_core::protocol::DiskMark;
 use sim_core::protocol_event::ProtocolEvent;
 
-use super::config::Thrift;
 use super::message::{Accepted, Ballot, Message, Record, Slot, Value};
 use super::{Context, Paxos, Role, Timer};
 use crate::replication::batching::Due;
@@ -113,7 +112,7 @@ impl<M: Machine> Paxos<M> {
         }
         let first = self.commit + 1;
         let end = last.keys().next_back().map_or(first, |slot| slot + 1).max(first);
-        let is_thrifty = ctx.extras().settings::<Thrift>().thrifty == Some(true);
+        let is_thrifty = ctx.config().thrifty == Some(true);
         self.role = Role::Leader(Leader {
             ballot,
             next: first,

@@ -2,7 +2,6 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::ExtraKeys;
 use sim_core::id::Cluster;
 use sim_core::pacing::Pacing;
 use sim_core::settings::ConfigError;
@@ -46,6 +45,11 @@ pub struct Config {
     /// Maximum number of requests that share a sequence number, at least 1.
     #[schemars(range(min = 1))]
     pub batch: u32,
+    /// Number of unexecuted batches from which on the primary proposes only full ones; default: 1. A deeper pipeline
+    /// has a lower latency, and more messages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1), extend("x-drawn" = false))]
+    pub pipeline: Option<u64>,
 }
 
 impl Default for Config {
@@ -56,24 +60,13 @@ impl Default for Config {
             checkpoint_interval: 64,
             window: 128,
             batch: 100,
+            pipeline: None,
         }
     }
 }
 
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Pipeline {
-    /// Number of unexecuted batches from which on the primary proposes only full ones; default: 1. A deeper pipeline
-    /// has a lower latency, and more messages.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1), extend("x-drawn" = false))]
-    pipeline: Option<u64>,
-}
-
-impl Pipeline {
-    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["pipeline"]);
-
-    pub(super) fn depth(self) -> u64 {
+impl Config {
+    pub(super) fn depth(&self) -> u64 {
         self.pipeline.unwrap_or(1)
     }
 }

@@ -27,7 +27,6 @@
 use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
@@ -108,23 +107,13 @@ impl<M: Machine> Protocol for Pbft<M> {
     const MUTANTS: &'static [Mutant] = invariants::MUTANTS;
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[VIEW, EXECUTED];
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(config::Pipeline::KEYS);
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads::<M>);
-    const FETCHED: Option<sim_core::protocol::Fetched<Self>> =
-        Some(|node, me, message| match node {
-            Self::Replica(replica) => replica.lacking(me, message),
-            Self::Client(_) => Vec::new(),
-        });
     type Problem = M::Problem;
     type Config = Config;
     type Message = Message;
     type Timer = Timer;
     type Record = Record;
     type Monitor = Invariants;
-
-    fn quorum_size(_: &Config, cluster: Cluster) -> Option<u32> {
-        Some(certificates::quorum(cluster))
-    }
 
     fn contract(_: &Config, cluster: Cluster) -> Contract {
         let f = certificates::liars(cluster);
@@ -136,16 +125,17 @@ impl<M: Machine> Protocol for Pbft<M> {
         Contract { promise, safety, liveness: Assumptions { faulty: f, ..safety } }
     }
 
-    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
-        sim_core::bounds::violated(&extras.settings::<config::Pipeline>())
-    }
-
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
         config.config_errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
-        let mut description = Description::default();
+    fn describe(config: &Config, cluster: Cluster) -> Description<Self> {
+        let mut description = Description::<Self>::default();
+        description.quorum_size = Some(certificates::quorum(cluster));
+        description.fetched = Some(|node, me, message| match node {
+            Self::Replica(replica) => replica.lacking(me, message),
+            Self::Client(_) => Vec::new(),
+        });
 
         description.signing = Some(if config.authentication == Authentication::Signatures {
             "each replica verifies every vote"

@@ -8,7 +8,6 @@ use sim_core::protocol::DiskMark;
 use sim_core::protocol_event::ProtocolEvent;
 
 use super::Context;
-use super::config::Pipeline;
 use super::message::{
     Batch, Delivered, Message, Phase, PrePrepare, Proposal, Request, Seal, Sequence,
 };
@@ -59,9 +58,7 @@ impl<M: Machine> Replica<M> {
         while self.active && self.leads(ctx) && self.assigned < self.log.high() {
             let waiting = self.requests.unseen();
             let under_way = self.assigned.saturating_sub(self.executed);
-            if waiting == 0
-                || (waiting < most && under_way >= ctx.extras().settings::<Pipeline>().depth())
-            {
+            if waiting == 0 || (waiting < most && under_way >= ctx.config().depth()) {
                 return;
             }
             // Its votes would wait behind a backlog of payloads. Each request and each execution leads here again.

@@ -99,9 +99,6 @@ pub(crate) enum Message {
     Append(Append),
     /// The backup's answer.
     Progress(Progress),
-    /// No node sends it; programs may name it.
-    #[expect(dead_code, reason = "fingerprints count the variants by their places")]
-    Detached(Heartbeat),
     /// The primary has too few backups for this write.
     Rejected(OpId),
     /// A client opens a connection.
@@ -146,7 +143,7 @@ impl message::Message for Message {
         Self::Lookup | Self::Connect | Self::ToSentinel(ToSentinel::Lookup) => "lookup",
         Self::Primary(..) | Self::Connected => "primary",
         Self::NotPrimary | Self::NoPrimary => "not-primary",
-        Self::Heartbeat(_) | Self::Detached(_) | Self::Failsafe(_) | Self::Accepted(_) | Self::Sustain(_)
+        Self::Heartbeat(_) | Self::Failsafe(_) | Self::Accepted(_) | Self::Sustain(_)
         | Self::ToServer(ToServer::Ping | ToServer::Info) | Self::ToSentinel(ToSentinel::Pong | ToSentinel::Info(_)) => "heartbeat",
         Self::View(..) | Self::ToSentinel(ToSentinel::Hello(_))
         | Self::ToServer(ToServer::Publish(_) | ToServer::Promote(_) | ToServer::ReplicaOf(_)) => "view",
@@ -223,9 +220,6 @@ pub(crate) enum Timer {
     Elected,
     /// At the primary: entries leave for the asynchronous backups.
     Ship,
-    /// No node sets it; programs may name it.
-    #[expect(dead_code, reason = "fingerprints count the variants by their places")]
-    Demote,
     /// At a client: an answer or a connection may be overdue.
     Timeout,
     /// At a client: its pause after a failure is over.

@@ -25,12 +25,12 @@ mod tests;
 use sim_core::audit::{JUSTIFIED_STEPS, RestartCheck, SURVIVES_RESTART, StepCheck};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::problem::Promise;
+use sim_core::protocol::Notice;
 use sim_core::protocol::{
     self, Assumptions, ClusterView, ConfigError, Contract, Description, DiskMark, Mutant, Preset,
-    Protocol, QuorumGroup, Stored, Traits, VoterChange, Voters,
+    Protocol, QuorumGroup, Stored, Traits, Voters,
 };
 use sim_core::time::Duration;
 
@@ -101,6 +101,23 @@ impl PrimaryBackup {
     }
 }
 
+fn voters(config: &Config, cluster: Cluster) -> Option<Voters> {
+    let seats = config.seats(replicas(cluster))?;
+    let mut voters =
+        Voters::new(seats, config.voter_quorum.unwrap_or(0), config.leading_voter.map(NodeId));
+    if config.combined_voters {
+        voters = voters.in_the_same_process();
+    }
+    if config.manager() == Manager::Monitors {
+        voters = voters.only_for_failover();
+    }
+    if config.has_sentinels() {
+        let timeout = Duration::from_nanos(config.session.as_nanos() / 2);
+        voters = voters.as_processes(timeout, sentinel::DIAL_TIMEOUT);
+    }
+    Some(voters)
+}
+
 impl Protocol for PrimaryBackup {
     const NAME: &'static str = "primary-backup";
     const SUMMARY: &'static str =
@@ -144,8 +161,6 @@ impl Protocol for PrimaryBackup {
     const PRESETS: &'static [Preset] = presets::ALL;
     const HAS_COMMIT_MARKERS: bool = true;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads);
-    const HAS_WRITE: Option<fn(&Self, OpId) -> bool> =
-        Some(|node, op| node.replica().is_some_and(|replica| replica.log.position(op).is_some()));
     type Problem = Kv;
     type Config = Config;
     type Message = Message;
@@ -205,29 +220,8 @@ impl Protocol for PrimaryBackup {
         groups
     }
 
-    fn voters(config: &Config, cluster: Cluster) -> Option<Voters> {
-        let seats = config.seats(replicas(cluster))?;
-        let mut voters =
-            Voters::new(seats, config.voter_quorum.unwrap_or(0), config.leading_voter.map(NodeId));
-        if config.combined_voters {
-            voters = voters.in_the_same_process();
-        }
-        if config.manager() == Manager::Monitors {
-            voters = voters.only_for_failover();
-        }
-        if config.has_sentinels() {
-            let timeout = Duration::from_nanos(config.session.as_nanos() / 2);
-            voters = voters.as_processes(timeout, sentinel::DIAL_TIMEOUT);
-        }
-        Some(voters)
-    }
-
-    fn is_for_voter(message: &Message) -> bool {
-        matches!(message, Message::ToSentinel(_))
-    }
-
-    fn on_voters(&mut self, change: VoterChange, ctx: &mut Context<'_>) {
-        if let Role::Controller(controller) = &mut self.0 {
+    fn on_notice(&mut self, notice: Notice, ctx: &mut Context<'_>) {
+        if let (Role::Controller(controller), Notice::Voters(change)) = (&mut self.0, notice) {
             controller.on_voters(change, ctx);
         }
     }
@@ -236,8 +230,13 @@ impl Protocol for PrimaryBackup {
         config.errors(replicas(cluster).n)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
-        let mut description = Description::default();
+    fn describe(config: &Config, cluster: Cluster) -> Description<Self> {
+        let mut description = Description::<Self>::default();
+        description.has_write = Some(|node, op| {
+            node.replica().is_some_and(|replica| replica.log.position(op).is_some())
+        });
+        description.is_for_voter = |message| matches!(message, Message::ToSentinel(_));
+        description.voters = voters(config, cluster);
 
         // The longest lag stands for no limit, which no run waits for.
         let lag = if config.max_lag < Duration::LONGEST { config.max_lag } else { Duration::ZERO };

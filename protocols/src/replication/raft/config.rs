@@ -8,6 +8,8 @@ use sim_core::settings::ConfigError;
 use sim_core::time::{Duration, DurationRange};
 
 use super::expiry::Expiry;
+use super::mechanisms::LeaderWrites;
+use super::mechanisms::Timers;
 use super::membership::MOST_NODES;
 use super::reads::Reads;
 use super::reconfiguration::{ChangesAt, MemberChanges};
@@ -115,6 +117,35 @@ pub struct Config {
     /// Number of entries before a snapshot that are kept for followers which are a little behind.
     #[schemars(extend("x-needs" = "snapshot_after"))]
     pub trailing_entries: u32,
+    /// How election timers run: `reset` by each message of the leader (the default), in whole `ticks` of one heartbeat
+    /// as in etcd, or `free-running` as in hashicorp/raft.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub timers: Option<Timers>,
+    /// Time without a quorum after which a leader with `check_quorum` steps down, above one heartbeat; default: the
+    /// shortest election timeout.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    #[schemars(extend("x-needs" = "check_quorum"))]
+    pub leader_lease: Option<Duration>,
+    /// What waits while the leader's disk syncs: nothing (`parallel`, the default), all later messages as in etcd
+    /// (`blocking`), or entries and answers but no heartbeat as in hashicorp/raft (`first`).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub leader_writes: Option<LeaderWrites>,
+    /// Whether a leader that is stopped hands over before it exits; default: true.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub transfer_on_stop: Option<bool>,
+    /// Whether a leader that is removed hands over; default: `transfer`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub transfer_on_removal: Option<bool>,
+    /// Whether a server that is stopped leaves the members, which shrinks the quorum, and joins again when it
+    /// restarts; default: false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub leave_on_stop: Option<bool>,
 }
 
 impl Default for Config {
@@ -140,6 +171,12 @@ impl Default for Config {
             transfer: false,
             snapshot_after: None,
             trailing_entries: 0,
+            timers: None,
+            leader_lease: None,
+            leader_writes: None,
+            transfer_on_stop: None,
+            transfer_on_removal: None,
+            leave_on_stop: None,
         }
     }
 }

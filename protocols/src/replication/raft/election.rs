@@ -26,7 +26,7 @@ impl<M: Machine> Raft<M> {
             return self.arm_election_timer(ctx);
         }
         if !self.voters(ctx).includes(ctx.me()) {
-            self.forget_leader();
+            self.forget_leader(ctx);
             return self.arm_election_timer(ctx);
         }
         if ctx.config().pre_vote && !ctx.mutant("R30") {

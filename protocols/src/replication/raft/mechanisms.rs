@@ -2,9 +2,7 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::ExtraKeys;
 use sim_core::settings::ConfigError;
-use sim_core::time::Duration;
 
 use super::config::Config;
 use crate::support::config_errors::ConfigErrors;
@@ -12,7 +10,7 @@ use crate::support::config_errors::ConfigErrors;
 /// How an election timer runs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Timers {
+pub enum Timers {
     /// Each message of the leader sets it anew.
     Reset,
     /// It counts whole heartbeat intervals, in a phase of the server's own (etcd).
@@ -25,7 +23,7 @@ pub(super) enum Timers {
 /// What waits while a leader's disk syncs.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum LeaderWrites {
+pub enum LeaderWrites {
     /// Nothing, unless the disk is stalled (dissertation, 10.2.1).
     Parallel,
     /// All later messages, heartbeats too: one loop sends and writes (etcd, `raftNode.start`).
@@ -34,53 +32,22 @@ pub(super) enum LeaderWrites {
     First,
 }
 
-// Keys without a value are not written out, so that stored scenarios keep their text.
-#[derive(Clone, Copy, Debug, Default, Hash, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct Mechanisms {
-    /// How election timers run: `reset` by each message of the leader (the default), in whole `ticks` of one heartbeat
-    /// as in etcd, or `free-running` as in hashicorp/raft.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    pub(super) timers: Option<Timers>,
-    /// Time without a quorum after which a leader with `check_quorum` steps down, above one heartbeat; default: the
-    /// shortest election timeout.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    #[schemars(extend("x-needs" = "check_quorum"))]
-    pub(super) leader_lease: Option<Duration>,
-    /// What waits while the leader's disk syncs: nothing (`parallel`, the default), all later messages as in etcd
-    /// (`blocking`), or entries and answers but no heartbeat as in hashicorp/raft (`first`).
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    pub(super) leader_writes: Option<LeaderWrites>,
-    /// Whether a leader that is stopped hands over before it exits; default: true.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    pub(super) transfer_on_stop: Option<bool>,
-    /// Whether a leader that is removed hands over; default: `transfer`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    pub(super) transfer_on_removal: Option<bool>,
-    /// Whether a server that is stopped leaves the members, which shrinks the quorum, and joins again when it
-    /// restarts; default: false.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    pub(super) leave_on_stop: Option<bool>,
-}
+impl Config {
+    pub(super) fn timers(&self) -> Timers {
+        self.timers.unwrap_or(Timers::Reset)
+    }
 
-impl Mechanisms {
-    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&[
-        "timers",
-        "leader_lease",
-        "leader_writes",
-        "transfer_on_stop",
-        "transfer_on_removal",
-        "leave_on_stop",
-    ]);
+    /// Whether a leader sends entries only once it has them on its own disk.
+    pub(super) fn writes_first(&self) -> bool {
+        self.leader_writes == Some(LeaderWrites::First)
+    }
 
-    pub(super) fn config_errors(&self, config: &Config) -> Vec<ConfigError> {
-        let (heartbeat, range) = (config.heartbeat, config.election_timeout);
+    pub(super) fn leaves_on_stop(&self) -> bool {
+        self.leave_on_stop == Some(true)
+    }
+
+    pub(super) fn errors_of_timers(&self) -> Vec<ConfigError> {
+        let (heartbeat, range) = (self.heartbeat, self.election_timeout);
         let mut errors = ConfigErrors::default();
         if let Some(lease) = self.leader_lease.filter(|lease| *lease <= heartbeat) {
             errors.refuse(

@@ -102,7 +102,7 @@ impl<M: Machine> Raft<M> {
     }
 
     fn transfers_on_removal(&self, ctx: &Context<'_, M>) -> bool {
-        self.mechanisms.transfer_on_removal.unwrap_or(ctx.config().transfer)
+        ctx.config().transfer_on_removal.unwrap_or(ctx.config().transfer)
     }
 
     /// Whether this server leads and is no member any more, but waits for another to have its whole log.

@@ -21,7 +21,6 @@ use sim_core::time::{Duration, Time};
 use super::invariants::MATCH_INDEX;
 use super::log::Log;
 use super::marks;
-use super::mechanisms::LeaderWrites;
 use super::membership::Voters;
 use super::message::{
     Append, AppendResult, Entries, Entry, Index, Message, Payload, Place, Record, Round, Term,
@@ -300,7 +299,8 @@ impl<M: Machine> Raft<M> {
     fn append_entries(&mut self, entries: Entries, ctx: &mut Context<'_, M>) {
         let first = self.log.last_index() + 1;
         self.rewrite(first, entries.as_slice());
-        let written = self
+        let written = ctx
+            .config()
             .writes_first()
             .then(|| ctx.persist(Record::Append { first, entries: entries.clone() }));
         for follower in ctx.cluster().others(ctx.me()) {
@@ -316,11 +316,6 @@ impl<M: Machine> Raft<M> {
         if let Role::Leader(leader) = &mut self.role {
             leader.unsynced.push_back((mark, last));
         }
-    }
-
-    #[inline]
-    fn writes_first(&self) -> bool {
-        self.mechanisms.leader_writes == Some(LeaderWrites::First)
     }
 
     /// Sends a follower what it lacks: all at once if its log is known to agree, up to a limit.
@@ -400,7 +395,7 @@ impl<M: Machine> Raft<M> {
             return self.follow(self.term, None, ctx);
         }
         // A heartbeat that passes entries on their way out must not ask about them.
-        let passes_entries = self.writes_first() && leader.last_write().is_some();
+        let passes_entries = ctx.config().writes_first() && leader.last_write().is_some();
         self.expire_silent(ctx);
         if passes_entries {
             self.confirm(ctx);
@@ -422,7 +417,7 @@ impl<M: Machine> Raft<M> {
     /// Sends everybody a heartbeat that names the entry which `named` says, whether or not they lag.
     fn send_round(&mut self, named: impl Fn(&mut Progress) -> Index, ctx: &mut Context<'_, M>) {
         let (me, cluster, voters) = (ctx.me(), ctx.cluster(), self.voters(ctx));
-        let has_own_thread = self.writes_first();
+        let has_own_thread = ctx.config().writes_first();
         let Role::Leader(leader) = &mut self.role else {
             return;
         };

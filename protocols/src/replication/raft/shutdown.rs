@@ -9,16 +9,13 @@ impl<M: Machine> Raft<M> {
     pub(super) fn shut_down(&mut self, ctx: &mut Context<'_, M>) {
         let me = ctx.me();
         let is_alone = self.voters(ctx).agree(|node| node == me);
-        let just_exits = self.mechanisms.transfer_on_stop == Some(false) && !self.leaves_on_stop();
+        let just_exits =
+            ctx.config().transfer_on_stop == Some(false) && !ctx.config().leaves_on_stop();
         if is_alone || just_exits || !matches!(self.role, Role::Leader(_)) {
             return ctx.exit();
         }
         self.stopping = Some(ctx.elapsed());
         self.hand_over(ctx);
-    }
-
-    fn leaves_on_stop(&self) -> bool {
-        self.mechanisms.leave_on_stop == Some(true)
     }
 
     /// Resigns as soon as a voter that answers has the whole log. Like etcd, it gives up after an election timeout.
@@ -28,7 +25,7 @@ impl<M: Machine> Raft<M> {
         let (me, voters, now) = (ctx.me(), self.voters(ctx), ctx.elapsed());
         let last = self.log.last_index();
         // One that leaves first appends its removal. Otherwise the last other voter could not go on alone.
-        let may_go = !self.leaves_on_stop() || !voters.includes(me);
+        let may_go = !ctx.config().leaves_on_stop() || !voters.includes(me);
         let is_ready =
             |node: &NodeId| may_go && voters.includes(*node) && leader.is_current(*node, last);
         // A server that has failed silently may have the whole log too.

@@ -32,11 +32,11 @@ impl<M: Machine> Raft<M> {
     /// Starts the election timer of a server that has booted; in a new cluster with a leader if `is_founding`.
     pub(super) fn start_election_timer(&mut self, ctx: &mut Context<'_, M>) {
         self.watch.contact = ctx.elapsed();
-        if self.timers() == Timers::Ticks {
+        if ctx.config().timers() == Timers::Ticks {
             let tick = ctx.config().heartbeat.as_nanos();
             self.watch.phase = Duration::from_nanos(ctx.random().below(tick.max(1)));
         }
-        if self.timers() == Timers::FreeRunning && self.is_founding {
+        if ctx.config().timers() == Timers::FreeRunning && self.is_founding {
             // Such a cluster stands for one that has run for long, so its timers are out of step.
             let first = DurationRange { min: Duration::ZERO, ..ctx.config().election_timeout };
             let after = ctx.random().between(first);
@@ -46,17 +46,12 @@ impl<M: Machine> Raft<M> {
         }
     }
 
-    #[inline(always)]
-    fn timers(&self) -> Timers {
-        self.mechanisms.timers.unwrap_or(Timers::Reset)
-    }
-
     /// Waits for a sign of a leader, for a time drawn anew: that is what keeps candidates apart.
     #[inline(always)]
     pub(super) fn arm_election_timer(&mut self, ctx: &mut Context<'_, M>) {
         let range = ctx.config().election_timeout;
         let after = ctx.random().between(range);
-        if self.timers() == Timers::Ticks {
+        if ctx.config().timers() == Timers::Ticks {
             self.watch.ticks = after.as_nanos() / ctx.config().heartbeat.as_nanos().max(1);
             return self.count_ticks(ctx);
         }
@@ -105,7 +100,7 @@ impl<M: Machine> Raft<M> {
     /// Puts the next election off: a leader was heard, or a vote was given or asked for in advance.
     #[inline(always)]
     pub(super) fn defer_election(&mut self, ctx: &mut Context<'_, M>) {
-        match self.timers() {
+        match ctx.config().timers() {
             Timers::FreeRunning if matches!(self.role, Role::Follower { .. }) => {
                 self.watch.contact = ctx.elapsed();
             }
@@ -116,7 +111,7 @@ impl<M: Machine> Raft<M> {
 
     /// A candidate has become a follower. The libraries then draw a new timeout.
     pub(super) fn restart_election_timer(&mut self, ctx: &mut Context<'_, M>) {
-        if self.timers() != Timers::Reset {
+        if ctx.config().timers() != Timers::Reset {
             self.arm_election_timer(ctx);
         }
     }
@@ -124,22 +119,22 @@ impl<M: Machine> Raft<M> {
     /// It has entered the term of a candidate that it refuses. In etcd that too restarts the timer (`becomeFollower`),
     /// so a candidate with a short log can keep all others from standing, round after round.
     pub(super) fn on_refused_term(&mut self, ctx: &mut Context<'_, M>) {
-        if self.timers() == Timers::Ticks {
+        if ctx.config().timers() == Timers::Ticks {
             self.arm_election_timer(ctx);
         }
     }
 
     /// Whether an election timer that has fired finds a recent contact, so that it only runs on.
     pub(super) fn had_contact(&self, ctx: &Context<'_, M>) -> bool {
-        self.timers() == Timers::FreeRunning
+        ctx.config().timers() == Timers::FreeRunning
             && matches!(self.role, Role::Follower { .. })
             && self.term > 0
             && ctx.elapsed().since(self.watch.contact) < ctx.config().election_timeout.min
     }
 
     /// A learner's free-running timer has found the silence. It may be a voter already in the log of a candidate.
-    pub(super) fn forget_leader(&mut self) {
-        if self.timers() == Timers::FreeRunning {
+    pub(super) fn forget_leader(&mut self, ctx: &Context<'_, M>) {
+        if ctx.config().timers() == Timers::FreeRunning {
             self.role = Role::Follower { leader: None };
         }
     }
@@ -149,7 +144,7 @@ impl<M: Machine> Raft<M> {
     pub(super) fn hears_a_leader(&self, ctx: &Context<'_, M>) -> bool {
         let (now, tick) = (ctx.elapsed(), ctx.config().heartbeat);
         let shortest = ctx.config().election_timeout.min;
-        let is_recent = match self.timers() {
+        let is_recent = match ctx.config().timers() {
             Timers::Reset => now.since(self.heard) < shortest,
             Timers::Ticks => {
                 let ticks = self.last_tick(now, tick) - self.last_tick(self.heard, tick);
@@ -168,7 +163,7 @@ impl<M: Machine> Raft<M> {
     /// first may come at once. A lease for reads is that much shorter.
     pub(super) fn timer_slack(&self, ctx: &Context<'_, M>) -> Duration {
         let (tick, shortest) = (ctx.config().heartbeat, ctx.config().election_timeout.min);
-        match self.timers() {
+        match ctx.config().timers() {
             Timers::Ticks => {
                 tick + Duration::from_nanos(shortest.as_nanos() % tick.as_nanos().max(1))
             }
@@ -179,8 +174,9 @@ impl<M: Machine> Raft<M> {
     /// For how long a leader may lack a quorum, if a timer checks that. Otherwise each heartbeat does.
     pub(super) fn quorum_timeout(&self, ctx: &Context<'_, M>) -> Option<Duration> {
         let config = ctx.config();
-        let by_ticks = (self.timers() == Timers::Ticks).then_some(config.election_timeout.min);
-        self.mechanisms.leader_lease.or(by_ticks).filter(|_| config.check_quorum)
+        let by_ticks =
+            (ctx.config().timers() == Timers::Ticks).then_some(config.election_timeout.min);
+        ctx.config().leader_lease.or(by_ticks).filter(|_| config.check_quorum)
     }
 
     /// Steps down if no quorum was heard in the last `span`. A lease is checked again when it could end, and with
@@ -191,7 +187,7 @@ impl<M: Machine> Raft<M> {
         if !leader.rounds.has_quorum(me, span, self.voters(ctx), now) && !ctx.mutant("R30") {
             return self.follow(self.term, None, ctx);
         }
-        let next = match self.mechanisms.leader_lease {
+        let next = match ctx.config().leader_lease {
             Some(_) => {
                 span.saturating_sub(leader.rounds.longest_silence(span, now)).max(LEASE_CHECKS)
             }

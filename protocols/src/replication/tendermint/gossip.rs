@@ -4,34 +4,47 @@
 //! the connection, whose first message starts the timer of the next flush. A replica also announces each step and each
 //! vote that it gets. Those notes are not simulated, but they start that timer, so the two delays mostly overlap.
 
+use std::collections::VecDeque;
+
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 
-use super::config::MoreConfig;
+use super::Config;
 use super::message::{Height, Message};
 use super::{Context, Timer};
-use crate::support::agenda::Agenda;
 
-/// What the replica does at a later time.
-#[derive(Clone, Copy, Debug, Hash)]
-pub(super) enum Due {
-    /// The pause before this height is over.
-    Start(Height),
-    Dial(NodeId),
-    /// It looks whether it can leave block sync.
-    Switch,
+/// Messages that wait for one timer, each with its time, the earliest first.
+#[derive(Clone, Debug, Hash, Default)]
+struct Waiting(VecDeque<(Time, Message)>);
+
+impl Waiting {
+    fn push(&mut self, due: Time, message: Message, timer: Timer, ctx: &mut Context<'_>) {
+        if self.0.is_empty() {
+            ctx.set_timer(timer, due.since(ctx.elapsed()));
+        }
+        self.0.push_back((due, message));
+    }
+
+    /// Takes the messages for which the timer has fired, and sets it for the others.
+    fn take_due(&mut self, timer: Timer, ctx: &mut Context<'_>) -> Vec<Message> {
+        // A clock that drifts can show a little less than the time of its timer.
+        let now = self.0.front().map_or(ctx.elapsed(), |(due, _)| ctx.elapsed().max(*due));
+        let count = self.0.partition_point(|(due, _)| *due <= now);
+        let messages = self.0.drain(..count).map(|(_, message)| message).collect();
+
+        if let Some((due, _)) = self.0.front() {
+            ctx.set_timer(timer, due.since(ctx.elapsed()));
+        }
+        messages
+    }
 }
 
-#[derive(Clone, Debug, Hash)]
-enum Task {
-    Write(NodeId, Message),
-    Flush(NodeId, Message),
-    Replica(Due),
-}
-
-#[derive(Clone, Copy, Debug, Hash)]
+#[derive(Clone, Debug, Hash, Default)]
 struct Peer {
+    /// What its routine has not seen yet, and what waits in its connection.
+    unwritten: Waiting,
+    unflushed: Waiting,
     flush: Time,
     /// When its routine wakes.
     look: Time,
@@ -46,28 +59,18 @@ pub(super) struct Gossip {
     peers: Vec<Peer>,
     /// The peers to which it has had no connection since its restart.
     pub(super) strangers: NodeSet,
-    agenda: Agenda<Timer, Task>,
+    /// The height before which the replica last began a pause.
+    pub(super) paused_before: Height,
 }
 
 impl Gossip {
-    pub(super) fn next_task(&self) -> Option<String> {
-        Some(match self.agenda.first()? {
-            Task::Write(peer, _) => format!("Write({peer})"),
-            Task::Flush(peer, _) => format!("Flush({peer})"),
-            Task::Replica(due) => format!("{due:?}"),
-        })
-    }
-
-    pub(super) fn new(settings: &MoreConfig, ctx: &Context<'_>) -> Option<Self> {
+    pub(super) fn new(settings: &Config, ctx: &Context<'_>) -> Option<Self> {
         settings.gossips().then(|| Self {
             throttle: settings.flush_throttle.unwrap_or_default(),
             sleep: settings.gossip_sleep.unwrap_or_default(),
-            peers: vec![
-                Peer { flush: Time::ZERO, look: Time::ZERO, in_round: Time::ZERO };
-                ctx.cluster().n as usize
-            ],
+            peers: vec![Peer::default(); ctx.cluster().n as usize],
             strangers: NodeSet::EMPTY,
-            agenda: Agenda::new(Timer::Pause),
+            paused_before: 0,
         })
     }
 
@@ -103,26 +106,23 @@ impl Gossip {
             peer.look =
                 earliest + Duration::from_nanos(ctx.random().below(self.sleep.as_nanos().max(1)));
         }
-        self.agenda.add(peer.look.since(now), Task::Write(to, message), ctx);
+        peer.unwritten.push(peer.look, message, Timer::Write(to), ctx);
     }
 
     fn write(&mut self, to: NodeId, message: Message, ctx: &mut Context<'_>) {
-        let wait = self.next_flush(to, ctx.elapsed()).since(ctx.elapsed());
-        self.agenda.add(wait, Task::Flush(to, message), ctx);
+        let due = self.next_flush(to, ctx.elapsed());
+        self.peers[to.index()].unflushed.push(due, message, Timer::Flush(to), ctx);
     }
 
-    pub(super) fn plan(&mut self, after: Duration, due: Due, ctx: &mut Context<'_>) {
-        self.agenda.add(after, Task::Replica(due), ctx);
+    pub(super) fn on_write(&mut self, to: NodeId, ctx: &mut Context<'_>) {
+        for message in self.peers[to.index()].unwritten.take_due(Timer::Write(to), ctx) {
+            self.write(to, message, ctx);
+        }
     }
 
-    /// Moves the messages on that are due, up to the next task of the replica.
-    pub(super) fn next_due(&mut self, ctx: &mut Context<'_>) -> Option<Due> {
-        loop {
-            match self.agenda.pop(ctx)? {
-                Task::Write(to, message) => self.write(to, message, ctx),
-                Task::Flush(to, message) => ctx.send(to, message),
-                Task::Replica(due) => return Some(due),
-            }
+    pub(super) fn on_flush(&mut self, to: NodeId, ctx: &mut Context<'_>) {
+        for message in self.peers[to.index()].unflushed.take_due(Timer::Flush(to), ctx) {
+            ctx.send(to, message);
         }
     }
 }

@@ -11,7 +11,6 @@ use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::{Monitor, Violation};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, Incarnation, NodeId, OpId};
 use sim_core::pacing::Pacing;
 use sim_core::problem::{Problem as _, Promise};
@@ -22,7 +21,7 @@ use sim_core::protocol::{
 use sim_core::rising::{Readings, RisingNumber, Scope};
 
 use super::chain::{COMMITTED_AGREEMENT, Client, Invariants, Reply};
-use super::ordering::pacing::{self, Rules};
+use super::ordering::pacing::{self};
 use super::ordering::{Submit, client::ServesClients, wire::payloads};
 use super::pbft::{certificates, message::Request};
 use crate::problem::log::{AGREEMENT, Command, DURABILITY, Log, PREFIX_AGREEMENT, TERMINATION};
@@ -38,7 +37,6 @@ mod mutants;
 mod tests;
 
 pub use config::Config;
-use config::MoreConfig;
 use message::{Message, Record};
 use replica::{Replica, Step};
 use validators::Validators;
@@ -52,8 +50,16 @@ pub enum Timer {
     Step(Step),
     /// Perhaps messages were lost.
     Repeat,
-    /// The pause after a block is over. With gossip, any of its delays may be.
+    /// The pause after a block is over.
     Pause,
+    /// The routine that gossips to this peer wakes.
+    Write(NodeId),
+    /// The connection to this peer sends what it has collected.
+    Flush(NodeId),
+    /// A replica that has restarted dials this peer.
+    Dial(NodeId),
+    /// It looks whether it can leave block sync.
+    Switch,
 }
 
 const HEIGHT: RisingNumber =
@@ -123,8 +129,6 @@ impl Protocol for Tendermint {
                    empty_blocks = \"always\"\nflush_throttle = \"100ms\"\ngossip_sleep = \"100ms\"\n\
                    start_up = \"70ms\"\npeer_timeout = \"924600ms\"\ndial_timeout = \"1s\"",
     }];
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);
-    const MORE_KEYS: &'static [ExtraKeys] = &[Rules::KEYS];
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(payloads);
     type Problem = Log;
     type Config = Config;
@@ -132,10 +136,6 @@ impl Protocol for Tendermint {
     type Timer = Timer;
     type Record = Record;
     type Monitor = Invariants;
-
-    fn quorum_size(_: &Config, cluster: Cluster) -> Option<u32> {
-        Some(super::more_than_two_thirds(cluster))
-    }
 
     fn contract(_: &Config, cluster: Cluster) -> Contract {
         let f = certificates::liars(cluster);
@@ -148,26 +148,13 @@ impl Protocol for Tendermint {
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
-        config.config_errors(cluster)
-    }
-
-    fn config_errors_with(config: &Config, cluster: Cluster, extras: &Extras) -> Vec<ConfigError> {
-        let of_extras = extras.settings::<MoreConfig>().errors(cluster);
-        [config.config_errors(cluster), of_extras, pacing::errors(extras)].concat()
-    }
-
-    fn refine_contract(
-        Contract { safety, liveness, .. }: &mut Contract,
-        cluster: Cluster,
-        extras: &Extras,
-    ) {
-        let f = Validators::new(cluster, extras).tolerated();
-        (safety.byzantine, safety.forgetful) = (f, f);
-        *liveness = Assumptions { faulty: f, ..*safety };
+        let mut errors = [config.config_errors(cluster), config.errors_of_votes(cluster)].concat();
+        errors.extend(config.timeout_factor.and_then(pacing::Growth::error));
+        errors
     }
 
     fn quorum_groups(view: &ClusterView<'_, Self>) -> Vec<QuorumGroup> {
-        let validators = Validators::new(view.cluster, view.extras);
+        let validators = Validators::new(view.cluster, view.config);
         if validators.powers.is_empty() {
             return Vec::new();
         }
@@ -175,30 +162,28 @@ impl Protocol for Tendermint {
         vec![QuorumGroup::of_stakes("votes", validators.powers, quorum)]
     }
 
-    fn describe(config: &Config, extras: &Extras) -> Description<Self> {
-        let mut description = Description::default();
+    fn describe(config: &Config, cluster: Cluster) -> Description<Self> {
+        let mut description = Description::<Self>::default();
+        description.quorum_size = Some(super::more_than_two_thirds(cluster));
 
         description.signing = Some("each replica verifies every vote");
 
         // Unless a scenario sets the common growth, each round adds `timeout_growth`, as in the paper. A proposer cannot keep
         // its turn: replicas need not agree on the round in which a height was decided, and so on who has failed.
         let usual = Pacing::USUAL.with_timeout(config.view_change_timeout);
-        description.pacing =
-            extras.settings::<Rules>().are_set().then(|| pacing::of(usual, extras));
+        let (factor, after, steps) =
+            (config.timeout_factor, config.growth_after, config.growth_steps);
+        let is_set = factor.is_some() || after.is_some() || steps.is_some();
+        description.pacing = is_set.then(|| pacing::with_growth(usual, factor, after, steps));
 
-        let settings = extras.settings::<MoreConfig>();
         description.clients_keep_connections =
-            settings.gossips() && settings.submit == Some(Submit::One);
+            config.gossips() && config.submit == Some(Submit::One);
 
-        description.timer_purpose = Some(|node, timer| match node {
-            Self::Replica(replica) if timer == Timer::Pause => replica.next_task(),
-            _ => None,
-        });
         description
     }
 
     fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
-        match Client::boot(ctx.extras().settings::<MoreConfig>().submit, ctx) {
+        match Client::boot(ctx.config().submit, ctx) {
             Some(client) => Self::Client(client),
             None => Self::Replica(Box::new(Replica::boot(disk, ctx))),
         }
@@ -215,7 +200,7 @@ impl Protocol for Tendermint {
             Self::Replica(replica) => replica.on_message(from, message, ctx),
             Self::Client(client) => {
                 let Message::Reply(reply) = message else { return };
-                let faults = Validators::new(ctx.cluster(), ctx.extras()).tolerated();
+                let faults = Validators::new(ctx.cluster(), ctx.config()).tolerated();
                 client.on_reply(from, reply, faults, ctx);
             }
         }
@@ -229,7 +214,7 @@ impl Protocol for Tendermint {
 
     fn on_refused(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
         if let Self::Client(client) = self
-            && Self::describe(ctx.config(), ctx.extras()).clients_keep_connections
+            && Self::describe(ctx.config(), ctx.cluster()).clients_keep_connections
         {
             client.on_refused(peer, ctx);
         }

@@ -15,8 +15,8 @@ use sim_core::signature::Signature;
 use sim_core::time::{Duration, Time};
 
 use self::block_sync::BlockSync;
-use super::config::{EmptyBlocks, MoreConfig};
-use super::gossip::{Due, Gossip};
+use super::config::EmptyBlocks;
+use super::gossip::Gossip;
 use super::message::{
     Certificate, Decision, Height, Message, Phase, Proposal, Record, Round, Vote,
 };
@@ -131,12 +131,12 @@ impl Replica {
     }
 
     pub(super) fn boot(disk: &[Stored<Record>], ctx: &mut Context<'_>) -> Self {
-        let (cluster, settings) = (ctx.cluster(), ctx.extras().settings::<MoreConfig>());
+        let (cluster, settings) = (ctx.cluster(), ctx.config());
         let mut replica = Self {
             cluster,
-            validators: Validators::new(cluster, ctx.extras()),
+            validators: Validators::new(cluster, ctx.config()),
             empty_blocks: settings.empty_blocks,
-            gossip: Gossip::new(&settings, ctx).map(Box::new),
+            gossip: Gossip::new(settings, ctx).map(Box::new),
             block_sync: None,
             height: 1,
             round: 0,
@@ -311,14 +311,14 @@ impl Replica {
     /// Limits the time of a step.
     fn wait(&mut self, step: Step, ctx: &mut Context<'_>) {
         let config = ctx.config();
-        let timeouts = ctx.extras().settings::<MoreConfig>();
+        let timeouts = ctx.config();
         let first = match step {
             Step::Propose => timeouts.timeout_propose,
             Step::Prevote => timeouts.timeout_prevote,
             Step::Precommit => timeouts.timeout_precommit,
         };
         let first = first.unwrap_or(config.view_change_timeout);
-        let patience = match Tendermint::describe(config, ctx.extras()).pacing {
+        let patience = match Tendermint::describe(config, ctx.cluster()).pacing {
             Some(pacing) => pacing.with_timeout(first).timeout_after(self.round),
             None => first + config.timeout_growth * u64::from(self.round),
         };
@@ -595,10 +595,10 @@ impl Replica {
             return;
         }
         self.is_resting = true;
-        match &mut self.gossip {
-            Some(gossip) => gossip.plan(pause, Due::Start(self.height), ctx),
-            None => ctx.set_timer(Timer::Pause, pause),
+        if let Some(gossip) = &mut self.gossip {
+            gossip.paused_before = self.height;
         }
+        ctx.set_timer(Timer::Pause, pause);
     }
 
     fn end_rest(&mut self, ctx: &mut Context<'_>) {
@@ -625,10 +625,6 @@ impl Replica {
         self.heard.fill(0);
     }
 
-    pub(super) fn next_task(&self) -> Option<String> {
-        self.gossip.as_ref()?.next_task()
-    }
-
     pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
         self.milestones.clear();
         if let Timer::Step(step) = timer {
@@ -640,17 +636,14 @@ impl Replica {
         }
         match timer {
             Timer::Repeat => self.on_repeat(ctx),
-            Timer::Pause if self.gossip.is_none() => self.end_rest(ctx),
-            Timer::Pause => {
-                while let Some(due) = self.gossip.as_mut().and_then(|it| it.next_due(ctx)) {
-                    match due {
-                        Due::Start(height) if height == self.height => self.end_rest(ctx),
-                        Due::Start(_) => {}
-                        Due::Dial(peer) => self.dial(peer, ctx),
-                        Due::Switch => self.try_switch(ctx),
-                    }
-                }
-            }
+            // Block sync has moved the replica on meanwhile.
+            Timer::Pause
+                if self.gossip.as_ref().is_some_and(|it| it.paused_before != self.height) => {}
+            Timer::Pause => self.end_rest(ctx),
+            Timer::Write(peer) => self.gossip().on_write(peer, ctx),
+            Timer::Flush(peer) => self.gossip().on_flush(peer, ctx),
+            Timer::Dial(peer) => self.dial(peer, ctx),
+            Timer::Switch => self.try_switch(ctx),
             // Lines 57 to 67.
             Timer::Step(Step::Precommit) => {
                 // The others may need its precommit to leave the round too; so does CometBFT (`handleTimeout`).

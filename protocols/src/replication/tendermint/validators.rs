@@ -2,10 +2,9 @@
 
 use std::cmp::Reverse;
 
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId};
 
-use super::config::MoreConfig;
+use super::Config;
 use super::message::{Height, Round};
 
 #[derive(Clone, Debug, Hash)]
@@ -18,8 +17,8 @@ pub(super) struct Validators {
 }
 
 impl Validators {
-    pub(super) fn new(cluster: Cluster, extras: &Extras) -> Self {
-        Self::with(cluster, extras.settings::<MoreConfig>().voting_power)
+    pub(super) fn new(cluster: Cluster, config: &Config) -> Self {
+        Self::with(cluster, config.voting_power.clone())
     }
 
     fn with(cluster: Cluster, powers: Vec<u64>) -> Self {

@@ -52,7 +52,6 @@ use sim_core::audit::RestartCheck;
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
@@ -204,11 +203,9 @@ impl Protocol for SecureMessaging {
         config.config_errors(cluster)
     }
 
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
         description.premises = Premises { clock_offset: Some(config.skew), ..Premises::default() };
-
         description
     }
 

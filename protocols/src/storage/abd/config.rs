@@ -2,7 +2,6 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::ExtraKeys;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
@@ -35,12 +34,17 @@ pub(crate) struct Config {
     #[schemars(extend("x-above-zero" = "100ms"))]
     #[schemars(extend("x-round-trip" = true))]
     pub retransmit: Duration,
+    /// Whether every key was written before the run, so that each read has a value to write back. Otherwise a read
+    /// of an unwritten key takes one round trip.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub preloaded: Option<bool>,
 }
 
 impl Default for Config {
     fn default() -> Self {
         let retransmit = Duration::from_millis(100);
-        Self { writers: Writers::Many, write_back: true, retransmit }
+        Self { writers: Writers::Many, write_back: true, retransmit, preloaded: None }
     }
 }
 
@@ -50,21 +54,8 @@ impl Config {
     }
 }
 
-// A key without a value is not written out, so that stored scenarios keep their text.
-#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct InitialState {
-    /// Whether every key was written before the run, so that each read has a value to write back. Otherwise a read
-    /// of an unwritten key takes one round trip.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    preloaded: Option<bool>,
-}
-
-impl InitialState {
-    pub(super) const KEYS: ExtraKeys = ExtraKeys::of::<Self>(&["preloaded"]);
-
-    pub(super) fn is_preloaded(self) -> bool {
+impl Config {
+    pub(super) fn is_preloaded(&self) -> bool {
         self.preloaded == Some(true)
     }
 }

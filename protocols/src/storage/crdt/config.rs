@@ -7,6 +7,7 @@ use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
 use super::data::Type;
+use super::timestamps::Source;
 use crate::support::config_errors::ConfigErrors;
 
 /// How replicas exchange updates.
@@ -64,6 +65,12 @@ pub struct Config {
     /// Number of records on disk after which they are compacted to a snapshot; at least 1.
     #[schemars(range(min = 1))]
     pub snapshot_every: u32,
+    /// Timestamps of writes: `hybrid` (the default) ones are later than every write that the writer has seen. With
+    /// `wall-clock`, a writer whose clock is behind loses to earlier writes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "type=lww-register"))]
+    #[schemars(extend("x-assumed" = "hybrid timestamps"))]
+    pub timestamps: Option<Source>,
 }
 
 impl Default for Config {
@@ -78,6 +85,7 @@ impl Default for Config {
             back_propagation: false,
             granularity: Duration::from_millis(1),
             snapshot_every: 64,
+            timestamps: None,
         }
     }
 }

@@ -1,6 +1,5 @@
 //! The client: it coordinates its own operations, or asks a node to.
 
-use sim_core::giving_up::GivingUp;
 use sim_core::id::{ClientId, NodeId, OpId};
 use sim_core::map::SortedMap;
 
@@ -8,7 +7,6 @@ use super::config::{Config, CoordinatedBy, Versions};
 use super::coordinator::{Coordinator, Ended};
 use super::driver::Driver;
 use super::message::Message;
-use super::signal::Signal;
 use super::version::Vector;
 use super::{Context, Timer, data_centre, driver_of};
 use crate::problem::register::{Indication, Request};
@@ -101,14 +99,14 @@ impl Client {
     }
 
     pub(super) fn on_message(&mut self, from: NodeId, message: Message, ctx: &mut Context<'_>) {
-        if let Some((driver, signal)) = self.driver.as_mut().zip(Signal::of(&message)) {
-            return driver.on_signal(from, &signal, ctx);
+        if let (Some(driver), Message::Signal(signal)) = (&mut self.driver, &message) {
+            return driver.on_signal(from, signal, ctx);
         }
         if let Message::Answer { op, key, seen, answer } = message {
             let asked = self.asked.remove(&op);
             if let Some(driver) = &mut self.driver {
                 driver.on_answer(from, op, ctx);
-            } else if ctx.extras().settings::<GivingUp>().is_set() {
+            } else if ctx.groups().giving_up.is_set() {
                 // Clients that fail requests stand for drivers, which also keep away from a node that is down.
                 let (nearest, count) = (ctx.nearest(op.client), ctx.cluster().n);
                 if asked.as_ref().is_some_and(|asked| asked.attempts > self.avoided + 1)
@@ -130,9 +128,9 @@ impl Client {
 
     pub(super) fn on_timer(&mut self, timer: Timer, ctx: &mut Context<'_>) {
         match (&mut self.driver, timer) {
-            (Some(driver), _) => driver.on_timer(ctx),
+            (Some(driver), Timer::CheckConnection(node)) => driver.check_connection(node, ctx),
             (None, Timer::Retransmit) => self.coordinator.on_timer(ctx),
-            (None, _) => {}
+            _ => {}
         }
     }
 

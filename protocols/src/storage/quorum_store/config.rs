@@ -9,11 +9,12 @@ use sim_core::protocol::{Assumptions, ConfigError, Contract};
 use sim_core::time::Duration;
 
 use super::QuorumStore;
+use super::cassandra::Library;
+use crate::problem::register::homes_on;
 use crate::problem::register::{
     CONVERGENCE, LEVEL_REGULARITY, LINEARIZABILITY, Level, NO_LOST_UPDATE, REGULARITY, TERMINATION,
     VALIDITY,
 };
-use crate::problem::register::{Ring, homes_on};
 use sim_core::id::NodeSet;
 use sim_core::protocol::{ClusterView, QuorumGroup};
 use sim_core::setup::region_of;
@@ -91,7 +92,7 @@ impl Claim {
 }
 
 /// Settings of the quorum store.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(extend("x-features" = [
     {
@@ -159,6 +160,34 @@ pub struct Config {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub claim: Option<Claim>,
+    /// Whether a local level must be reached in every region that has a copy, as with Cassandra's EACH_QUORUM.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "read_levels or write_levels"))]
+    pub each_region: bool,
+    /// Random tokens of each node, on a ring for each region. Default: consecutive nodes keep a key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1, max = 1536), extend("x-drawn" = false))]
+    pub num_tokens: Option<u32>,
+    /// The client library. With one, coordinators have deadlines and a failure detector, and report errors.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false, "x-needs" = "coordinator=node and sloppy=false"))]
+    pub driver: Option<Library>,
+    /// Time after which a driver fails a request. Default: 2 s for Java, and 10 s for Python.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-above-zero" = "2s", "x-drawn" = false, "x-needs" = "driver=java or driver=python"))]
+    pub request_timeout: Option<Duration>,
+    /// Time after which a coordinator fails a write, and stores hints for it. Default: 2 s.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-above-zero" = "2s", "x-drawn" = false, "x-needs" = "driver=java or driver=python"))]
+    pub write_timeout: Option<Duration>,
+    /// Time after which a coordinator fails a read. Default: 5 s.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-above-zero" = "5s", "x-drawn" = false, "x-needs" = "driver=java or driver=python"))]
+    pub read_timeout: Option<Duration>,
+    /// Threshold of the failure detector: a node is down after 2.3 s of silence for each unit. Default: 8.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 5, max = 16), extend("x-drawn" = false, "x-needs" = "driver=java or driver=python"))]
+    pub phi_threshold: Option<f64>,
 }
 
 impl Default for Config {
@@ -179,6 +208,13 @@ impl Default for Config {
             anti_entropy: Duration::from_millis(500),
             retransmit: Duration::from_millis(100),
             claim: None,
+            each_region: false,
+            num_tokens: None,
+            driver: None,
+            request_timeout: None,
+            write_timeout: None,
+            read_timeout: None,
+            phi_threshold: None,
         }
     }
 }
@@ -282,7 +318,7 @@ impl Config {
         view: &ClusterView<'_, QuorumStore>,
         levels: &[Level],
     ) -> Vec<QuorumGroup> {
-        let (cluster, ring) = (view.cluster, view.extras.get::<Ring>());
+        let (cluster, ring) = (view.cluster, view.load.ring.as_deref());
         let (local, global): (Vec<Level>, Vec<Level>) =
             levels.iter().partition(|level| level.is_local());
         let local = local.into_iter().max_by_key(|level| level.size(self.copies));

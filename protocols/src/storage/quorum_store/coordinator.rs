@@ -8,7 +8,7 @@ use sim_core::protocol_event::ProtocolEvent;
 use super::config::{Hints, ReadRepair, Versions};
 use super::message::{Cause, Message};
 use super::version::{Siblings, Vector, Version, Versioned};
-use super::{Context, SIBLINGS_FOUND, STOOD_IN, Timer, data_centre, homes, more_config};
+use super::{Context, SIBLINGS_FOUND, STOOD_IN, Timer, data_centre, homes};
 use crate::problem::register::{
     Indication, Level, Quorum, Request, Upkeep, Value, homes_on, number, version,
 };
@@ -82,7 +82,7 @@ fn quorums(ctx: &Context<'_>) -> (u32, u32) {
 /// What an operation of a client waits for at this level.
 fn quorum(op: OpId, key: u32, level: Level, ctx: &Context<'_>) -> Vec<Quorum> {
     let homes: NodeSet = homes(key, ctx).collect();
-    if more_config(ctx).each_region {
+    if ctx.config().each_region {
         return homes.iter().map(|home| level.quorum(&homes, &data_centre(home, ctx))).collect();
     }
     let quorum = level.quorum(&homes, &data_centre(ctx.nearest(op.client), ctx));
@@ -138,7 +138,7 @@ impl Open {
     fn ask_others(&self, op: OpId, ctx: &mut Context<'_>) {
         let (cluster, own) = (ctx.cluster(), NodeSet::from_iter(homes(self.key, ctx)));
         let absent = homes(self.key, ctx).filter(|home| !self.heard.contains(*home));
-        let others = homes_on(ctx.extras().get(), cluster, cluster.n, self.key)
+        let others = homes_on(ctx.load().ring.as_deref(), cluster, cluster.n, self.key)
             .filter(|node| !own.contains(*node));
         for (absent, other) in absent.zip(others) {
             if !self.heard.contains(other) {

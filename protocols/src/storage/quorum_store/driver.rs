@@ -5,16 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim_core::giving_up::GivingUp;
 use sim_core::id::{ClientId, NodeId, NodeSet, OpId};
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, DurationRange, Time};
 
+use super::cassandra::Library;
 use super::message::Message;
-use super::more_config::Library;
 use super::signal::Signal;
-use super::{Context, Timer, data_centre, homes, more_config};
-use crate::support::agenda::Agenda;
+use super::{Context, Timer, data_centre, homes};
 use crate::support::client_policy::{Asks, ClientPolicy};
 
 /// The silence after which both drivers test a connection.
@@ -31,14 +29,11 @@ pub(super) struct Driver {
     /// A node that it has not used yet has an open connection, and no entry.
     connections: BTreeMap<NodeId, Connection>,
     calls: BTreeMap<OpId, Call>,
-    agenda: Agenda<Timer, NodeId>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
 struct Connection {
     state: State,
-    /// When that state ends, unless the node answers.
-    due: Time,
     heard: Time,
     failures: u32,
     /// A request stays here after its timeout. That keeps the Java driver away from a silent node.
@@ -70,7 +65,7 @@ impl Driver {
             asks: if is_java { Asks::LessBusy } else { Asks::InTurn },
             // Java repeats only statements that are marked as idempotent.
             repeats_after_reset: !is_java,
-            request_timeout: more_config(ctx).request_timeout(),
+            request_timeout: ctx.config().request_timeout(),
             connect_timeout: DurationRange::exactly(Duration::from_secs(5)),
             backoff: DurationRange::from_millis(1_000, if is_java { 60_000 } else { 600_000 }),
             jitter_percent: 15,
@@ -91,7 +86,6 @@ impl Driver {
             local: data_centre(ctx.nearest(client), ctx),
             connections: BTreeMap::new(),
             calls: BTreeMap::new(),
-            agenda: Agenda::new(Timer::Handoff),
         }
     }
 
@@ -148,7 +142,7 @@ impl Driver {
 
     /// An application with more patience than its driver asks again.
     fn fail(&self, op: OpId, ctx: &mut Context<'_>) {
-        if !ctx.extras().settings::<GivingUp>().outlasts(self.policy.request_timeout) {
+        if !ctx.groups().giving_up.outlasts(self.policy.request_timeout) {
             ctx.fail(op);
         }
     }
@@ -221,47 +215,33 @@ impl Driver {
 
     fn connection(&mut self, node: NodeId, ctx: &mut Context<'_>) -> &mut Connection {
         self.connections.entry(node).or_insert_with(|| {
-            self.agenda.add(self.heartbeat[0], node, ctx);
+            ctx.set_timer(Timer::CheckConnection(node), self.heartbeat[0]);
             let (heard, in_flight) = (ctx.elapsed(), BTreeSet::new());
-            Connection {
-                state: State::Open,
-                due: heard + self.heartbeat[0],
-                heard,
-                failures: 0,
-                in_flight,
-            }
+            Connection { state: State::Open, heard, failures: 0, in_flight }
         })
     }
 
     fn enter(&mut self, node: NodeId, state: State, lasts: Duration, ctx: &mut Context<'_>) {
-        let connection = self.connection(node, ctx);
-        (connection.state, connection.due) = (state, ctx.elapsed() + lasts);
-        self.agenda.add(lasts, node, ctx);
+        self.connection(node, ctx).state = state;
+        ctx.set_timer(Timer::CheckConnection(node), lasts);
         if matches!(state, State::Testing | State::Connecting) {
             Signal::Connect.send(node, ctx);
         }
     }
 
-    pub(super) fn next_task(&self) -> Option<String> {
-        self.agenda.first().map(|node| format!("CheckConnection({node})"))
-    }
-
-    pub(super) fn on_timer(&mut self, ctx: &mut Context<'_>) {
-        while let Some(node) = self.agenda.pop(ctx) {
-            let Connection { state, due, heard, failures, .. } = self.connections[&node];
-            let until_test = self.heartbeat[0].saturating_sub(ctx.elapsed().since(heard));
-            match state {
-                _ if ctx.elapsed() < due => {}
-                State::Open if until_test.is_zero() => {
-                    self.enter(node, State::Testing, self.heartbeat[1], ctx);
-                }
-                State::Open => self.enter(node, State::Open, until_test, ctx),
-                State::BackingOff => {
-                    let timeout = self.policy.connect_timeout(failures, ctx.random());
-                    self.enter(node, State::Connecting, timeout, ctx);
-                }
-                State::Testing | State::Connecting => self.on_refused(node, ctx),
+    pub(super) fn check_connection(&mut self, node: NodeId, ctx: &mut Context<'_>) {
+        let Connection { state, heard, failures, .. } = self.connections[&node];
+        let until_test = self.heartbeat[0].saturating_sub(ctx.elapsed().since(heard));
+        match state {
+            State::Open if until_test.is_zero() => {
+                self.enter(node, State::Testing, self.heartbeat[1], ctx);
             }
+            State::Open => self.enter(node, State::Open, until_test, ctx),
+            State::BackingOff => {
+                let timeout = self.policy.connect_timeout(failures, ctx.random());
+                self.enter(node, State::Connecting, timeout, ctx);
+            }
+            State::Testing | State::Connecting => self.on_refused(node, ctx),
         }
     }
 }

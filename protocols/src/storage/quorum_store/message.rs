@@ -6,7 +6,7 @@ use sim_core::id::{NodeId, OpId};
 use sim_core::message::{Forger, Lie};
 use sim_core::problem::Problem as _;
 
-use super::signal::{self, Kind, Signal};
+use super::signal::Signal;
 use super::version::{Siblings, Vector};
 use crate::problem::register::Register;
 use crate::problem::register::{Indication, Request};
@@ -105,6 +105,8 @@ pub enum Message {
         /// The answer.
         answer: Indication,
     },
+    /// What drivers and their servers say beside reads and writes.
+    Signal(Signal),
 }
 
 /// As it would be derived, except that a signal is shown as what it means.
@@ -124,10 +126,8 @@ impl fmt::Debug for Message {
             Self::Stored { cause, key } => show!("Stored", cause, key),
             Self::Read { op, key } => show!("Read", op, key),
             Self::Found { op, siblings } => show!("Found", op, siblings),
-            Self::Summary(digests) => match Signal::of(self) {
-                Some(signal) => signal.fmt(f),
-                None => f.debug_tuple("Summary").field(digests).finish(),
-            },
+            Self::Summary(digests) => f.debug_tuple("Summary").field(digests).finish(),
+            Self::Signal(signal) => signal.fmt(f),
             Self::Sync { key, siblings, asks } => show!("Sync", key, siblings, asks),
             Self::Coordinate { op, request, context } => show!("Coordinate", op, request, context),
             Self::Answer { op, key, seen, answer } => show!("Answer", op, key, seen, answer),
@@ -148,13 +148,13 @@ impl sim_core::message::Message for Message {
         Self::Stored { .. } => "stored",
         Self::Read { .. } => "read",
         Self::Found { .. } => "found",
-        Self::Summary(entries) if signal::kind(entries).is_none() => "summary",
+        Self::Summary(_) => "summary",
         Self::Sync { .. } => "sync",
         Self::Coordinate { .. } => "coordinate",
         Self::Answer { .. } => "answer",
-        Self::Summary(entries) if signal::kind(entries) == Some(Kind::Gossip) => "gossip",
-        Self::Summary(entries) if signal::kind(entries) == Some(Kind::Error) => "error",
-        Self::Summary(_) => "connection",
+        Self::Signal(Signal::Gossip(_) | Signal::GossipAnswer(_)) => "gossip",
+        Self::Signal(Signal::Unavailable(_) | Signal::TimedOut(_)) => "error",
+        Self::Signal(_) => "connection",
     }
 
     fn bytes(&self) -> u32 {
@@ -164,6 +164,7 @@ impl sim_core::message::Message for Message {
                 | Self::Found { siblings, .. }
                 | Self::Sync { siblings, .. } => siblings.bytes(),
                 Self::Summary(digests) => 12 * digests.len() as u32,
+                Self::Signal(signal) => signal.bytes(),
                 Self::Told { .. } => 16,
                 Self::Coordinate { context, .. } => context.bytes(),
                 Self::Answer { seen, answer: Indication::Found { values, .. }, .. } => {

@@ -19,7 +19,7 @@
 //! With `num_tokens` and a `driver`, keys are placed and requests are routed as in Cassandra.
 
 mod config;
-mod more_config;
+mod cassandra;
 mod presets;
 mod version;
 mod message;
@@ -38,11 +38,12 @@ pub use config::{Claim, Config, CoordinatedBy, Hints, ReadRepair, Versions};
 pub use message::{Cause, Message, Record};
 pub use version::{Siblings, Vector};
 
+use std::sync::Arc;
+
 use sim_core::audit::{RestartCheck, StepCheck};
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
-use sim_core::extras::{ExtraKeys, Extras};
 use sim_core::id::{Cluster, NodeId, NodeSet, OpId};
 use sim_core::protocol::{
     self, ConfigError, Contract, Description, Mutant, Preset, Protocol, Stored, Traits,
@@ -53,13 +54,14 @@ use crate::problem::register::{
     LEVEL_REGULARITY, Level, Load, NO_LOST_UPDATE, REGULARITY, Register, Request, Ring,
     TERMINATION, homes_on,
 };
+use cassandra::Library;
 use client::Client;
 use coordinator::{Coordinator, Ended};
-use more_config::{Library, MoreConfig};
 use replica::Replica;
 use server::Server;
 use sim_core::protocol::ClusterView;
 use sim_core::protocol::QuorumGroup;
+use sim_core::setup::Setup;
 
 type Context<'a> = protocol::Context<'a, QuorumStore>;
 
@@ -95,38 +97,48 @@ enum Part {
 pub enum Timer {
     /// A client asks again.
     Retransmit,
-    /// A node tries to hand over what it keeps for others. With a driver, any timed task of a node or a client is due.
+    /// A node tries to hand over what it keeps for others.
     Handoff,
     /// A node compares notes with another.
     AntiEntropy,
+    /// A server with drivers does one of its jobs.
+    Periodic(server::Job),
+    /// An operation that it coordinates has had all of its time.
+    Deadline(OpId),
+    /// A read that is still open also asks this replica.
+    Speculate(OpId, NodeId),
+    /// The state of a driver's connection ends, unless this node has answered.
+    CheckConnection(NodeId),
 }
 
-impl QuorumStore {
-    fn timer_purpose(&self, timer: Timer) -> Option<String> {
-        match (&self.0, timer) {
-            (Part::Replica(.., Some(server)), Timer::Handoff) => server.next_task(),
-            (Part::Client(client), Timer::Handoff) => client.driver.as_ref()?.next_task(),
-            _ => None,
-        }
+/// See [`Description::replica_group`].
+fn replica_group(config: &Config, cluster: Cluster, load: &Load, request: &Request) -> Option<u32> {
+    let homes = homes_on(load.ring.as_deref(), cluster, config.copies, request.key());
+    if config.driver() == Some(Library::Python) {
+        // It always asks the first, so their order matters too.
+        Some(Digest::of(&Vec::from_iter(homes)) as u32)
+    } else if config.copies >= cluster.n {
+        None
+    } else if load.ring.is_some() {
+        Some(Digest::of(&NodeSet::from_iter(homes)) as u32)
+    } else {
+        // Keys that are `n` apart have the same replicas.
+        Some(request.key() % cluster.n)
     }
 }
 
-fn more_config(ctx: &Context<'_>) -> MoreConfig {
-    ctx.extras().settings()
-}
-
 fn driver_of(ctx: &Context<'_>) -> Option<Library> {
-    more_config(ctx).driver(ctx.config())
+    ctx.config().driver()
 }
 
 /// The nodes that keep a key, in order of preference.
 fn homes(key: u32, ctx: &Context<'_>) -> impl Iterator<Item = NodeId> + Clone + use<> {
-    homes_on(ctx.extras().get(), ctx.cluster(), ctx.config().copies, key)
+    homes_on(ctx.load().ring.as_deref(), ctx.cluster(), ctx.config().copies, key)
 }
 
 /// The nodes that are local to this one. On a ring, those are all zones of its region.
 fn data_centre(node: NodeId, ctx: &Context<'_>) -> NodeSet {
-    match ctx.extras().get::<Ring>() {
+    match ctx.load().ring.as_deref() {
         Some(ring) => ring.data_centre(node).clone(),
         None => ctx.region(node),
     }
@@ -179,7 +191,6 @@ impl Protocol for QuorumStore {
     };
     const PRESETS: &'static [Preset] = presets::PRESETS;
     const PAYLOADS: Option<fn(&Message) -> usize> = Some(Message::payloads);
-    const EXTRA_KEYS: Option<ExtraKeys> = Some(MoreConfig::KEYS);
     type Problem = Register;
     type Config = Config;
     type Message = Message;
@@ -199,36 +210,9 @@ impl Protocol for QuorumStore {
         view.config.quorum_groups(view, &levels(view.load, view.given))
     }
 
-    fn replica_group(config: &Config, cluster: Cluster, request: &Request) -> Option<u32> {
-        // Keys that are `n` apart have the same replicas.
-        (config.copies < cluster.n).then(|| request.key() % cluster.n)
-    }
-
-    fn replica_group_with(
-        config: &Config,
-        cluster: Cluster,
-        request: &Request,
-        extras: &Extras,
-    ) -> Option<u32> {
-        let homes = homes_on(extras.get(), cluster, config.copies, request.key());
-        if extras.settings::<MoreConfig>().driver(config) == Some(Library::Python) {
-            // It always asks the first, so their order matters too.
-            Some(Digest::of(&Vec::from_iter(homes)) as u32)
-        } else if extras.get::<Ring>().is_some() && config.copies < cluster.n {
-            Some(Digest::of(&NodeSet::from_iter(homes)) as u32)
-        } else {
-            Self::replica_group(config, cluster, request)
-        }
-    }
-
-    fn prepare(view: &ClusterView<'_, Self>, extras: &mut Extras) {
-        if let Some(tokens) = extras.settings::<MoreConfig>().num_tokens {
-            extras.share(Ring::new(view.cluster, view.regions, tokens, extras.seed()));
-        }
-    }
-
-    fn extra_errors(_: &Config, extras: &Extras) -> Vec<ConfigError> {
-        sim_core::bounds::violated(&extras.settings::<MoreConfig>())
+    fn prepare(config: &Config, setup: &Setup, seed: u64, load: &mut Load) {
+        let ring = |tokens| Ring::new(setup.cluster(), &setup.network.regions, tokens, seed);
+        load.ring = config.num_tokens.map(ring).map(Arc::new);
     }
 
     fn config_errors(config: &Config, cluster: Cluster) -> Vec<ConfigError> {
@@ -243,26 +227,18 @@ impl Protocol for QuorumStore {
         request.level().and_then(|_| config.level_error(request.is_write()))
     }
 
-    fn describe(config: &Config, extras: &Extras) -> Description<Self> {
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::default();
-
-        description.clients_keep_connections =
-            extras.settings::<MoreConfig>().driver(config).is_some();
-
+        description.clients_keep_connections = config.driver().is_some();
+        description.replica_group = replica_group;
         // Python needs up to three heartbeats to give up a silent node.
-        let settings = extras.settings::<MoreConfig>();
-        description.implied_timeout = settings
-            .driver(config)
-            .map(|it| driver::HEARTBEAT * if it == Library::Python { 3 } else { 1 });
-
+        description.implied_timeout =
+            config.driver().map(|it| driver::HEARTBEAT * if it == Library::Python { 3 } else { 1 });
         let has_timestamps =
-            settings.driver(config).is_some() && config.versions == Versions::CoordinatorClock;
+            config.driver().is_some() && config.versions == Versions::CoordinatorClock;
         // The other half is for the way of the write.
         description.clock_offset_for_liveness =
-            has_timestamps.then(|| Duration::from_nanos(settings.write_timeout().as_nanos() / 2));
-
-        description.split_kinds = Some(["gossip", "summary"]);
-        description.timer_purpose = Some(Self::timer_purpose);
+            has_timestamps.then(|| Duration::from_nanos(config.write_timeout().as_nanos() / 2));
         description
     }
 
@@ -317,13 +293,14 @@ impl Protocol for QuorumStore {
         match (&mut self.0, timer) {
             (Part::Client(client), _) => client.on_timer(timer, ctx),
             (Part::Replica(_, coordinator, _), Timer::Retransmit) => coordinator.on_timer(ctx),
-            (Part::Replica(replica, coordinator, Some(server)), Timer::Handoff) => {
-                server.on_timer(replica, coordinator, ctx);
-            }
             (Part::Replica(replica, _, None), Timer::Handoff) => {
                 replica.hand_over(|_| true, ctx);
             }
             (Part::Replica(replica, ..), Timer::AntiEntropy) => replica.compare_notes(ctx),
+            (Part::Replica(replica, coordinator, Some(server)), _) => {
+                server.on_timer(timer, replica, coordinator, ctx);
+            }
+            (Part::Replica(_, _, None), _) => {}
         }
     }
 

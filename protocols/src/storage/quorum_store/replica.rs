@@ -126,7 +126,8 @@ impl Replica {
             | Message::Found { .. }
             | Message::Stored { .. }
             | Message::Coordinate { .. }
-            | Message::Answer { .. } => {}
+            | Message::Answer { .. }
+            | Message::Signal(_) => {}
         }
     }
 

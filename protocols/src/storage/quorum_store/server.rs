@@ -20,23 +20,17 @@ use super::message::{Cause, Message};
 use super::replica::Replica;
 use super::signal::Signal;
 use super::version::{Siblings, Vector};
-use super::{Context, Timer, data_centre, homes, more_config};
+use super::{Context, Timer, data_centre, homes};
 use crate::problem::register::{Request, number};
-use crate::support::agenda::Agenda;
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-enum Task {
-    Periodic(Job),
-    /// The operation that began at this time has had all of its own.
-    Deadline(OpId, Time),
-    /// A read that is still open also asks this replica.
-    Speculate(OpId, NodeId),
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash)]
-enum Job {
+/// What a server does again and again.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
+pub enum Job {
+    /// It exchanges heartbeats.
     Gossip,
+    /// It chooses anew when a read also asks another replica.
     ReviseSpeculation,
+    /// It delivers hints.
     DispatchHints,
 }
 
@@ -44,7 +38,7 @@ impl Job {
     fn period(self, ctx: &Context<'_>) -> Duration {
         match self {
             Self::Gossip => gossip::INTERVAL,
-            Self::ReviseSpeculation => more_config(ctx).read_timeout(),
+            Self::ReviseSpeculation => ctx.config().read_timeout(),
             Self::DispatchHints => ctx.config().hint_replay(),
         }
     }
@@ -52,7 +46,6 @@ impl Job {
 
 #[derive(Clone, PartialEq, Eq, Debug, Hash)]
 pub(super) struct Server {
-    agenda: Agenda<Timer, Task>,
     gossip: Gossip,
     routing: Routing,
     /// When each operation began, and whether it writes.
@@ -64,16 +57,16 @@ pub(super) struct Server {
 impl Server {
     pub(super) fn boot(ctx: &mut Context<'_>) -> Self {
         let now = ctx.elapsed();
-        let mut agenda = Agenda::new(Timer::Handoff);
         for job in [Job::Gossip, Job::ReviseSpeculation, Job::DispatchHints] {
             let period = job.period(ctx).as_nanos();
-            agenda.add(Duration::from_nanos(ctx.random().below(period)), Task::Periodic(job), ctx);
+            let phase = Duration::from_nanos(ctx.random().below(period));
+            ctx.set_timer(Timer::Periodic(job), phase);
         }
 
         let mut gossip = Gossip::new(ctx);
         gossip.round(ctx);
         let closed = vec![now; ctx.cluster().n as usize];
-        Self { agenda, gossip, routing: Routing::default(), began: BTreeMap::new(), closed }
+        Self { gossip, routing: Routing::default(), began: BTreeMap::new(), closed }
     }
 
     /// Handles what is its own. Returns any other message, with the node that gets the answer.
@@ -85,22 +78,24 @@ impl Server {
         ctx: &mut Context<'_>,
     ) -> Option<(NodeId, Message)> {
         self.routing.hear(from);
-        match (Signal::of(&message), message) {
-            (Some(Signal::Gossip(beats)), _) => self.gossip.on_gossip(from, &beats, ctx),
-            (Some(Signal::GossipAnswer(beats)), _) => self.gossip.merge(&beats, Some(from), ctx),
-            (Some(Signal::Connect), _) | (_, Message::Coordinate { .. })
+        match message {
+            Message::Signal(Signal::Gossip(beats)) => self.gossip.on_gossip(from, &beats, ctx),
+            Message::Signal(Signal::GossipAnswer(beats)) => {
+                self.gossip.merge(&beats, Some(from), ctx)
+            }
+            Message::Signal(Signal::Connect) | Message::Coordinate { .. }
                 if !self.gossip.is_ready(ctx) =>
             {
                 Signal::NotReady.send(from, ctx);
             }
-            (Some(Signal::Connect), _) => Signal::Connected.send(from, ctx),
-            (Some(_), _) => {}
-            (None, Message::Coordinate { op, request, context }) => {
+            Message::Signal(Signal::Connect) => Signal::Connected.send(from, ctx),
+            Message::Signal(_) => {}
+            Message::Coordinate { op, request, context } => {
                 self.coordinate(op, request, context, coordinator, ctx);
             }
-            (None, Message::Store { cause: Cause::Write(_), siblings, .. })
+            Message::Store { cause: Cause::Write(_), siblings, .. }
                 if has_expired(&siblings, ctx) => {}
-            (None, Message::Store { cause, key, siblings, home: Some(origin) }) => {
+            Message::Store { cause, key, siblings, home: Some(origin) } => {
                 let (me, local) = (ctx.me(), data_centre(ctx.me(), ctx));
                 if from == origin {
                     for node in homes(key, ctx).filter(|node| local.contains(*node) && *node != me)
@@ -118,7 +113,7 @@ impl Server {
                 }
                 return Some((origin, Message::Store { cause, key, siblings, home: None }));
             }
-            (None, message) => return Some((from, message)),
+            message => return Some((from, message)),
         }
         None
     }
@@ -145,17 +140,17 @@ impl Server {
         }
 
         let (route, timeout) = if request.is_write() {
-            (routing::of_write(live, ctx), more_config(ctx).write_timeout())
+            (routing::of_write(live, ctx), ctx.config().write_timeout())
         } else {
             let (route, spare) = self.routing.of_read(live, &quorums, ctx);
             if let Some(spare) = spare {
                 let wait = self.routing.speculation.unwrap_or(ctx.config().retransmit);
-                self.agenda.add(wait, Task::Speculate(op, spare), ctx);
+                ctx.set_timer(Timer::Speculate(op, spare), wait);
             }
-            (route, more_config(ctx).read_timeout())
+            (route, ctx.config().read_timeout())
         };
         self.began.insert(op, (ctx.elapsed(), request.is_write()));
-        self.agenda.add(timeout, Task::Deadline(op, ctx.elapsed()), ctx);
+        ctx.set_timer(Timer::Deadline(op), timeout);
         coordinator.begin(op, request, context, Some(route), ctx);
     }
 
@@ -166,34 +161,23 @@ impl Server {
         }
     }
 
-    pub(super) fn next_task(&self) -> Option<String> {
-        Some(match self.agenda.first()? {
-            Task::Periodic(job) => format!("{job:?}"),
-            Task::Deadline(op, _) => format!("Deadline({op:?})"),
-            task => format!("{task:?}"),
-        })
-    }
-
     pub(super) fn on_timer(
         &mut self,
+        timer: Timer,
         replica: &mut Replica,
         coordinator: &mut Coordinator,
         ctx: &mut Context<'_>,
     ) {
-        while let Some(task) = self.agenda.pop(ctx) {
-            match task {
-                Task::Periodic(job) => {
-                    self.agenda.add(job.period(ctx), task, ctx);
-                    self.work(job, replica, ctx);
-                }
-                Task::Speculate(op, spare) => coordinator.also_ask(op, spare, ctx),
-                Task::Deadline(op, began)
-                    if self.began.get(&op).is_some_and(|it| it.0 == began) =>
-                {
-                    self.expire(op, replica, coordinator, ctx);
-                }
-                Task::Deadline(..) => {}
+        match timer {
+            Timer::Periodic(job) => {
+                ctx.set_timer(timer, job.period(ctx));
+                self.work(job, replica, ctx);
             }
+            Timer::Speculate(op, spare) => coordinator.also_ask(op, spare, ctx),
+            Timer::Deadline(op) if self.began.contains_key(&op) => {
+                self.expire(op, replica, coordinator, ctx);
+            }
+            _ => {}
         }
     }
 
@@ -251,5 +235,5 @@ impl Server {
 fn has_expired(siblings: &Siblings, ctx: &Context<'_>) -> bool {
     let sent = Time::from_nanos(number(siblings.stamp()).saturating_mul(1_000));
     ctx.config().versions == Versions::CoordinatorClock
-        && ctx.wall_clock().since(sent) > more_config(ctx).write_timeout()
+        && ctx.wall_clock().since(sent) > ctx.config().write_timeout()
 }

@@ -102,7 +102,7 @@ pub(super) fn of(
         all.extend(open.under_failure(&case.hit).iter().map(|roles| case.with(roles)));
     }
     let has_times = ["horizon", key::UNTIL.path].iter().any(|path| written.has(path));
-    if has_times || healthy.simulation.controller().is_none() {
+    if has_times || healthy.simulation.facts().controller.is_none() {
         return all;
     }
     with_times(all, request, healthy)

@@ -157,7 +157,8 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
     const SESSION: [&str; 4] =
         ["ttl", "down-after-milliseconds", "broker.session.timeout.ms", "session"];
     let point = cell.result.point;
-    let (resolved, has_controller) = (point.resolved(), point.simulation.controller().is_some());
+    let (resolved, has_controller) =
+        (point.resolved(), point.simulation.facts().controller.is_some());
 
     let has_split = has_split(worst);
     let failover = match worst.measures().find(|(metric, _)| metric.name == FAILOVER) {

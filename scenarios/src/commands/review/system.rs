@@ -184,7 +184,7 @@ impl<'a> System<'a> {
 
     /// The layout with all machines that can have a copy, and with the zones that the system knows.
     fn completed(&self, layout: Layout, request: &Request) -> Result<Layout, Error> {
-        let deployment = layout.deployment(self.alone.simulation.controller().is_some());
+        let deployment = layout.deployment(self.alone.simulation.facts().controller.is_some());
         let (listed, has_racks) = (deployment.copies(), self.has_racks(request));
         if request.racks.is_some() && !self.alone.derived.system.is_some_and(|it| it.has_shards) {
             let message = "racks= is for Kafka and Cassandra, which place their copies";
@@ -221,7 +221,7 @@ impl<'a> System<'a> {
 
     /// The copies of a layout that has more machines; `None` if each has one, or a ring places them.
     fn shard(&self, layout: &Layout, request: &Request) -> Result<Option<Shard>, Error> {
-        let deployment = layout.deployment(self.alone.simulation.controller().is_some());
+        let deployment = layout.deployment(self.alone.simulation.facts().controller.is_some());
         let listed = deployment.copies();
         let Some(copies) = self.copies().filter(|copies| *copies != listed) else {
             return Ok(None);
@@ -304,7 +304,7 @@ impl<'a> System<'a> {
         terminal: Option<&Terminal>,
     ) -> Result<(Design, Scenario), Error> {
         let layout = self.completed(layout, request)?;
-        let deployment = layout.deployment(self.alone.simulation.controller().is_some());
+        let deployment = layout.deployment(self.alone.simulation.facts().controller.is_some());
         let shard = self.shard(&layout, request)?;
 
         let mut design = Design {

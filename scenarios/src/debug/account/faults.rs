@@ -33,10 +33,10 @@ pub(crate) fn without_fault(point: &Point, place: usize) -> Option<Point> {
 fn needed_entries(point: &Point, outcome: &Outcome, property: &str) -> Option<Vec<usize>> {
     let simulation = &point.simulation;
     let entries = simulation.setup().faults.len();
-    let is_cheap = simulation.slowness() == 1
+    let is_cheap = simulation.facts().slowness == 1
         && entries <= MOST_ENTRIES
         && outcome.events * entries as u64 <= MOST_EVENTS;
-    if !is_cheap || !simulation.is_repeatable() || simulation.programs().is_some() {
+    if !is_cheap || !simulation.facts().is_repeatable || simulation.programs().is_some() {
         return None;
     }
 

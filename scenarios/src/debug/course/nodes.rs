@@ -174,7 +174,7 @@ impl NodeLog {
             let downs = node.downs.iter().map(|times| Period::new(*times, State::Down, "down"));
             periods.push(leads.chain(downs).collect::<Vec<_>>());
         }
-        if let Some(controller) = point.simulation.controller() {
+        if let Some(controller) = point.simulation.facts().controller {
             let down = |times: &[u64; 2]| Period::new(*times, State::Down, "down: no quorum");
             periods[controller.index()].extend(self.without_quorum.iter().map(down));
         }

@@ -59,7 +59,7 @@ impl Record {
         let known = until(known, violation);
         let unwatched = || Self::unwatched(known, violation);
         // The state of a program is in its own process.
-        if !point.simulation.is_repeatable() || point.simulation.slowness() > 1 {
+        if !point.simulation.facts().is_repeatable || point.simulation.facts().slowness > 1 {
             return unwatched();
         }
 

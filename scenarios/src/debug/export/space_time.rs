@@ -230,7 +230,9 @@ impl Run<'_> {
         lanes: &[NodeId],
     ) -> Vec<(u64, usize, Vec<Change>)> {
         // The state of a program is in its own process.
-        if !self.point.simulation.is_repeatable() || self.point.simulation.programs().is_some() {
+        if !self.point.simulation.facts().is_repeatable
+            || self.point.simulation.programs().is_some()
+        {
             return Vec::new();
         }
         let steps = &self.trace.steps;

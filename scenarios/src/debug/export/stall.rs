@@ -96,7 +96,7 @@ impl Stall {
                 event => event == Event::FoundDown && step.node == Some(node),
             };
             let is_down = steps.iter().any(|step| step.event >= last && is_crash(step));
-            let can_repeat = point.simulation.is_repeatable() && !is_down;
+            let can_repeat = point.simulation.facts().is_repeatable && !is_down;
             let states = can_repeat
                 .then(|| shielded(|| point.simulation.states(seed, last..last + 1)).ok())
                 .flatten();

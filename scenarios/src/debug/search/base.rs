@@ -305,7 +305,7 @@ impl<'a> Base<'a> {
         if style != Style::Swarm && is_short && dice.one_in(2) {
             self.contend(&mut document, &mut drawn, dice);
         }
-        let (contract, premises) = (simulation.contract(), simulation.premises());
+        let (contract, premises) = (simulation.contract(), simulation.facts().premises);
         if contract.safety.synchrony.is_none()
             && !premises.in_order
             && !(self.is_set)(key::FIFO.path)
@@ -381,9 +381,9 @@ impl<'a> Base<'a> {
         Stage {
             asked,
             contract: simulation.contract(),
-            premises: simulation.premises(),
+            premises: simulation.facts().premises,
             nodes: simulation.setup().nodes,
-            controller: simulation.controller().map(|node| node.to_string()),
+            controller: simulation.facts().controller.map(|node| node.to_string()),
             messages: if policy.sees_inside { entry.messages } else { &[] },
             events: if policy.aims_at_disk {
                 vec![json!(ProtocolEventKind::Marked)]
@@ -395,7 +395,7 @@ impl<'a> Base<'a> {
             has_broadcasts: self.learned.has_broadcasts.load(Relaxed),
             policy,
             has_leader,
-            hands_over: simulation.hands_over(),
+            hands_over: simulation.facts().hands_over,
             has_program: false,
             has_disk: !entry.records.is_empty(),
             has_rate: simulation.workload().rate.is_some(),

@@ -287,7 +287,8 @@ mod tests {
 
     /// Why a kind need not be drawn for a protocol, from its contract alone.
     fn is_excluded(kind: Kind, point: &Point) -> bool {
-        let (safety, premises) = (point.simulation.contract().safety, point.simulation.premises());
+        let (safety, premises) =
+            (point.simulation.contract().safety, point.simulation.facts().premises);
         let name = kind.name();
         let loses_data =
             [Kind::Wipe, Kind::Rollback, Kind::DiskLie, Kind::DiskCorrupt].contains(&kind);

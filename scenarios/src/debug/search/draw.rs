@@ -98,7 +98,7 @@ pub(super) struct Batch {
 
 impl Search<'_> {
     pub(super) fn event_cost(&self) -> u64 {
-        self.request.scenario.points[0].simulation.event_cost()
+        self.request.scenario.points[0].simulation.facts().event_cost
     }
 
     /// Whether the runs of a test share nothing, so that they can be made side by side.
@@ -269,9 +269,11 @@ impl Search<'_> {
         let has_failed = Cell::new(false);
         let run = || {
             let (outcome, events, milestones) = if case.series.is_some() {
-                shielded(|| simulation.run_with_milestones(case.seed)).unwrap_or_else(|it| {
-                    (Outcome::panicked(case.seed, it), 0, Milestones::default())
-                })
+                shielded(|| simulation.observe(case.seed, sim_core::simulation::Watch::Milestones))
+                    .map(|it| (it.outcome, it.events, it.milestones))
+                    .unwrap_or_else(|it| {
+                        (Outcome::panicked(case.seed, it), 0, Milestones::default())
+                    })
             } else {
                 let (outcome, events) = counted(simulation, case.seed);
                 (outcome, events, Milestones::default())

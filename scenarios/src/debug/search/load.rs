@@ -59,7 +59,7 @@ impl Base<'_> {
                 document[key::WORKLOAD.path][key] = value;
             }
             self.postpone(&mut document[key::WORKLOAD.path], &["start", "until"]);
-        } else if dice.one_in(3) && self.point.simulation.premises().asked_within.is_none() {
+        } else if dice.one_in(3) && self.point.simulation.facts().premises.asked_within.is_none() {
             load.push(("ready_after", json!(format!("0ms..{span}"))));
         }
         if self.point.entry.about.is_service {

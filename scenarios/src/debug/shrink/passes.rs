@@ -34,7 +34,7 @@ impl Shrinker<'_> {
         }
 
         // Shorter runs make each later try of a program cheaper.
-        while self.task.point.simulation.slowness() > 1 {
+        while self.task.point.simulation.facts().slowness > 1 {
             let before = self.best.horizon;
             self.pass(Self::end_early);
             if self.best.horizon == before {

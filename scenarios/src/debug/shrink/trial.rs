@@ -189,7 +189,7 @@ impl Shrinker<'_> {
         let calls = point.simulation.programs().map_or(0, |it| it.last_evidence().calls);
         let start = SET_UP / 8 + calls * CALL;
         work.fetch_add(
-            events.saturating_mul(point.simulation.event_cost()) + start,
+            events.saturating_mul(point.simulation.facts().event_cost) + start,
             Ordering::Relaxed,
         );
 

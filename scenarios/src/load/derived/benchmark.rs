@@ -233,7 +233,7 @@ impl Derivation<'_> {
         // The search finds the length. It begins with one that holds a few requests, and the turn of each leader where
         // turns differ: by a fault, or by the regions of leaders that keep several views.
         let search = Search::of(self.root.get(CURVE));
-        let views = trial.pacing().map_or(1, |it| u64::from(it.leader_views));
+        let views = trial.facts().pacing.map_or(1, |it| u64::from(it.leader_views));
         let turn = if views > 1 || faults > 0 { views * u64::from(trial.setup().nodes) } else { 1 };
         let least = times(exchange, 2 * turn.min(LONGEST_TURN)).max(times(each, 40));
         let of_release = search.stretch.map(|it| times(step, OF_STRETCH * u64::from(it)));

@@ -16,7 +16,9 @@ impl Derivation<'_> {
         let workload = trial.workload();
         let asks_once = workload.rate.is_none() && workload.requests.is_some();
         // Rounds by the clock begin at boot, and wait for no request.
-        if !asks_once || self.has("workload.operations") || trial.premises().asked_within.is_some()
+        if !asks_once
+            || self.has("workload.operations")
+            || trial.facts().premises.asked_within.is_some()
         {
             return;
         }

@@ -37,7 +37,7 @@ impl Derivation<'_> {
         if !has_faults || !keys.contains_key("timeout_factor") {
             return;
         }
-        let Some(own) = self.own_trial().and_then(|trial| trial.pacing()) else { return };
+        let Some(own) = self.own_trial().and_then(|trial| trial.facts().pacing) else { return };
 
         let views = (key::LEADER_VIEWS.path, of_views(own.leader_views));
         let views = keys.contains_key("leader_views").then_some(views);
@@ -50,7 +50,7 @@ impl Derivation<'_> {
 
     /// How long the views of all faulty leaders may take.
     pub(super) fn longest_recovery(&self, trial: &dyn Simulation) -> Duration {
-        let Some(pacing) = trial.pacing() else { return Duration::ZERO };
+        let Some(pacing) = trial.facts().pacing else { return Duration::ZERO };
         let tolerated = trial.contract().safety.byzantine;
 
         let mut faulty = 0;

@@ -23,7 +23,7 @@ pub(super) struct Rounds {
 impl Rounds {
     pub(super) fn of(trial: &dyn Simulation) -> Self {
         let config = serde_json::to_value(trial.config()).unwrap_or_default();
-        let implied_timeout = trial.implied_timeout().unwrap_or_default();
+        let implied_timeout = trial.facts().implied_timeout.unwrap_or_default();
         Self { config, nodes: trial.setup().nodes.into(), implied_timeout }
     }
 

@@ -12,6 +12,7 @@ use sim_core::latency::Latency;
 use sim_core::problem::Problem as _;
 use sim_core::process::Process;
 use sim_core::rng::Ratio;
+use sim_core::section::keys_of;
 use sim_core::settings::Settings;
 use sim_core::setup::region_of;
 use sim_core::setup::{Gst, Limits};
@@ -292,7 +293,7 @@ impl Derivation<'_> {
     /// The start-up time and the connections of the nodes.
     fn process(&self) -> Process {
         let mut keys = json!({});
-        for key in Process::NAMES {
+        for key in keys_of::<Process>() {
             keys[key] = json!(self.read::<Duration>(&format!("protocol.{key}")));
         }
         if self.read("workload.tcp") == Some(true) && keys["peer_timeout"].is_null() {
@@ -464,7 +465,7 @@ impl Derivation<'_> {
         let longest = LONGEST_PERIOD.max(thinking.unwrap_or_default());
         // The limit of a program is in processor time. Those of a process are over before liveness is due.
         let periods = keys()
-            .filter(|key| *key != "work_limit" && !Process::NAMES.contains(&key.as_str()))
+            .filter(|key| *key != "work_limit" && !keys_of::<Process>().contains(&key.as_str()))
             .filter_map(time)
             .filter(|time| *time <= longest);
         // A node waits for the end of its `timeout`, however long.

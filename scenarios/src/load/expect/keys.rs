@@ -392,7 +392,7 @@ fn of_heading<'a>(
     let mut columns = Vec::new();
     for point in points {
         known.extend(point.entry.metrics);
-        columns.extend_from_slice(point.simulation.columns());
+        columns.extend_from_slice(point.simulation.facts().columns);
     }
 
     let names = Vec::from_iter(known.iter().map(|metric| metric.name));

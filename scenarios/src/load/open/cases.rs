@@ -148,7 +148,7 @@ fn voters(case: &Case, point: &Point, _: &Point) -> Vec<Case> {
 
 /// The standbys, the leading voter and a split vote, as a review chooses them.
 fn roles(case: &Case, point: &Point, so_far: &Point) -> Vec<Case> {
-    if point.simulation.controller().is_none() || point.simulation.setup().faults.is_empty() {
+    if point.simulation.facts().controller.is_none() || point.simulation.setup().faults.is_empty() {
         return Vec::new();
     }
     let limits_outage = limits_on_harm(&point.document()).iter().any(|(name, _)| *name != RPO);

@@ -38,7 +38,7 @@ pub(crate) fn write(
     let mut failures = Vec::new();
     let failure = plan.and_then(|plan| first_failure(compared, plan));
     if let Some((side, point, seed)) =
-        failure.filter(|(_, point, _)| point.simulation.is_repeatable())
+        failure.filter(|(_, point, _)| point.simulation.facts().is_repeatable)
     {
         if let Some(breach) = guarded(point.simulation.as_ref(), seed).first_violation() {
             let witness = crate::findings::outcome::with_options(&breach.witness, point, seed);

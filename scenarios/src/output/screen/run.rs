@@ -121,7 +121,7 @@ pub(super) fn beyond(blame: Option<String>, point: &Point) -> Option<String> {
     if let Some(blame) = blame {
         return Some(format!("Outside the fault model: {blame}."));
     }
-    let (premises, name) = (point.simulation.premises(), identity(point));
+    let (premises, name) = (point.simulation.facts().premises, identity(point));
     let setup = point.simulation.setup();
     let restarts = setup
         .faults
@@ -245,7 +245,7 @@ pub(crate) fn screen(
     own.retain(|name| *name != records::outage::UNAVAILABLE);
     let worst = Described::WORST_FAILOVER.metric;
     if outcome.gauge(&worst) != outcome.metrics.failover_ms
-        && point.simulation.columns().iter().any(|column| column.metric == worst.name)
+        && point.simulation.facts().columns.iter().any(|column| column.metric == worst.name)
     {
         own.push(worst.name);
     }

@@ -133,7 +133,7 @@ fn model(point: &Point) -> Vec<String> {
             "Signing takes {sign} (cost.sign), and verifying {verify} (cost.verify)."
         ));
     }
-    let mut own = Vec::from_iter(point.simulation.signing());
+    let mut own = Vec::from_iter(point.simulation.facts().signing);
     if schemas(point.entry).contains_key("submit") {
         let config = json!(point.simulation.config());
         own.push(if config["mempool"] == "shared" {

@@ -124,7 +124,7 @@ fn opening(
     let recurrence = strip.as_ref().and_then(|it| it.recurrence.clone());
     let remarks = recurrence
         .into_iter()
-        .chain(table::harm_without_fault(&table, plan.points[0].simulation.harms()))
+        .chain(table::harm_without_fault(&table, plan.points[0].simulation.facts().harms))
         .chain(saturation::sentence(findings));
     lead::add(findings, summary, remarks.collect(), &mut screen);
     checks(findings, summary, &mut screen);
@@ -302,7 +302,7 @@ pub(crate) fn next(
     let allow = crate::load::permit::flag_for(plan.points);
     let trace = |run: u64| format!("trace {dir} --run {run}{allow}");
     let again = typed(plan.scenarios.iter().map(|scenario| &scenario.reference), edits);
-    if plan.points.iter().any(|point| !point.simulation.is_repeatable()) {
+    if plan.points.iter().any(|point| !point.simulation.facts().is_repeatable) {
         let (point, seed) = cause.map_or((0, 0), |failure| (failure.point, failure.seed));
         let edits = Edits { over: Vec::new(), ..edits.clone() };
         let owner = (0..plan.scenarios.len()).find(|at| plan.range(*at).contains(&point));

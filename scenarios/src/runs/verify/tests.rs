@@ -6,8 +6,8 @@ use sim_core::outcome::ViolationEvent;
 use sim_core::protocol::Contract;
 use sim_core::settings::ConfigError;
 use sim_core::setup::Setup;
+use sim_core::simulation::{Facts, Observed, Watch};
 use sim_core::time::Time;
-use sim_core::trace::Trace;
 use sim_core::workload::Workload;
 
 use super::*;
@@ -45,19 +45,24 @@ impl Fickle {
 }
 
 impl Simulation for Fickle {
-    fn run(&self, seed: u64) -> Outcome {
-        let turn = self.runs.fetch_add(1, Ordering::Relaxed) % 2;
-        Outcome { seed, ..self.inner.run(seed + turn) }
-    }
-    fn trace(&self, seed: u64) -> (Outcome, Trace) {
-        let turn = self.traces.fetch_add(u64::from(self.traced), Ordering::Relaxed) % 2;
-        self.inner.trace(seed + turn)
-    }
-    fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
-        match &self.contents {
-            Some(contents) => (self.inner.run(seed), contents.fetch_add(1, Ordering::Relaxed)),
-            None => (self.run(seed), 0),
+    fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed {
+        match (watch, &self.contents) {
+            (Watch::Trace, _) => {
+                let turn = self.traces.fetch_add(u64::from(self.traced), Ordering::Relaxed) % 2;
+                self.inner.observe(seed + turn, Watch::Trace)
+            }
+            (Watch::Contents, Some(contents)) => {
+                let contents = contents.fetch_add(1, Ordering::Relaxed);
+                Observed { contents, ..self.inner.run(seed).into() }
+            }
+            _ => {
+                let turn = self.runs.fetch_add(1, Ordering::Relaxed) % 2;
+                Outcome { seed, ..self.inner.run(seed + turn) }.into()
+            }
         }
+    }
+    fn facts(&self) -> Facts {
+        self.inner.facts()
     }
     fn config(&self) -> &dyn erased_serde::Serialize {
         self.inner.config()

@@ -177,7 +177,7 @@ impl Operations {
         }
 
         self.calm_made += 1;
-        let seed = Digest::of(&(ctx.extras().seed(), ctx.me(), self.calm_made));
+        let seed = Digest::of(&(ctx.seed(), ctx.me(), self.calm_made));
         Some(self.add(None, Asked::from(seed as u32), ctx))
     }
 }

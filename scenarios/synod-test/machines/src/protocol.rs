@@ -13,7 +13,6 @@ use std::error::Error;
 use sim_core::checker::NoInvariants;
 use sim_core::coverage::{CoverageMark, MarkCondition};
 use sim_core::digest::Digest;
-use sim_core::extras::Extras;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::machine::MachineEvent;
 use sim_core::machine::words::{LOSES, RESETS};
@@ -351,17 +350,11 @@ impl Protocol for Hosted {
         }))
     }
 
-    /// Nothing tells which keys share a shard, so each key has an outage of its own.
-    fn replica_group(_: &Config, _: Cluster, asked: &Asked) -> Option<u32> {
-        System::current().cluster.as_ref()?.first_key(*asked)
-    }
-
-    fn returns_disk_errors(config: &Config) -> bool {
-        !config.is_of_old_case()
-    }
-
-    fn describe(config: &Config, _: &Extras) -> Description<Self> {
-        let mut description = Description::default();
+    fn describe(config: &Config, _: Cluster) -> Description<Self> {
+        let mut description = Description::<Self>::default();
+        description.returns_disk_errors = !config.is_of_old_case();
+        description.replica_group =
+            |_, _, _, asked| System::current().cluster.as_ref()?.first_key(*asked);
 
         description.deploys_gracefully = config.deploy_stops();
 
@@ -369,7 +362,7 @@ impl Protocol for Hosted {
     }
 
     fn boot(stored: &[Stored<Receipt>], ctx: &mut Context<'_, Self>) -> Self {
-        let (id, seed) = (ctx.me(), ctx.extras().seed());
+        let (id, seed) = (ctx.me(), ctx.seed());
         let machine = Machine::new(ctx.config().clone(), id, ctx.random().next_u64());
         machine.system().run().seed = seed;
 
@@ -419,7 +412,8 @@ impl Protocol for Hosted {
         }
     }
 
-    fn on_machine(&mut self, event: MachineEvent, ctx: &mut Context<'_, Self>) {
+    fn on_notice(&mut self, notice: sim_core::protocol::Notice, ctx: &mut Context<'_, Self>) {
+        let sim_core::protocol::Notice::Machine(event) = notice else { return };
         pass_the_disk(ctx);
         match event {
             MachineEvent::Ready if self.kills == 0 => self.start_process(ctx),

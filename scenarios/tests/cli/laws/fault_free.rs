@@ -131,7 +131,7 @@ fn stated_quorum_is_the_fewest_nodes_that_serve() {
             "protocol = '{}'\nnodes = 6\nrate = '5/s'\nduration = '8s'\nallow_unsafe = true\n",
             entry.name
         );
-        let Some(quorum) = load(&text).simulation.quorum_size() else { continue };
+        let Some(quorum) = load(&text).simulation.facts().quorum_size else { continue };
         for left in [quorum, quorum - 1] {
             let down = Vec::from_iter((left..6).map(|node| format!("n{node}")));
             let text =

@@ -87,7 +87,7 @@ fn a_default_time_meets_a_single_request() {
         if case.has_steady_load() {
             return case.skip();
         }
-        let has_rounds = case.usual.simulation.premises().asked_within.is_some();
+        let has_rounds = case.usual.simulation.facts().premises.asked_within.is_some();
         let thinks = case.seed % 2 == 1 && !has_rounds;
         let ready = if thinks { "workload.ready_after = \"20s..20001ms\"\n" } else { "" };
         let (plain, trace) = load(&case.text(ready)).simulation.trace(case.seed);
@@ -109,7 +109,7 @@ fn a_default_time_meets_a_single_request() {
 #[test]
 fn a_single_request_is_made_during_churn() {
     check(1, |case| {
-        if case.has_steady_load() || case.usual.simulation.premises().asked_within.is_some() {
+        if case.has_steady_load() || case.usual.simulation.facts().premises.asked_within.is_some() {
             return case.skip();
         }
         let text = case.text(

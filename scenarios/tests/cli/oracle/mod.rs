@@ -107,7 +107,7 @@ fn check(entry: &Entry) -> (BTreeSet<&'static str>, Vec<String>) {
             errors.push(format!("seed {seed} was cut short:\n{text}"));
             continue;
         }
-        for column in simulation.columns().iter().filter(|column| !column.is_property) {
+        for column in simulation.facts().columns.iter().filter(|column| !column.is_property) {
             let name = column.metric;
             if NOT_IN_TRACES.iter().any(|(known, _)| *known == name) {
                 continue;

@@ -78,6 +78,7 @@ impl Setup {
                 let regions: Vec<_> = self.network.regions.keys().map(String::as_str).collect();
                 Some(format!("region `{zone}` does not exist (regions: {})", regions.join(", ")))
             }
+            Target::HonestHalf => Some("only `against` can be `honest half`".to_owned()),
             Target::LeaderRegion if self.network.regions.is_empty() => {
                 Some("the region of the leader needs `network.regions`".to_owned())
             }

@@ -1,14 +1,16 @@
 //! Handler context: the node's clocks, configuration and random numbers, and methods to send
 //! messages, set timers and write to disk.
 
+use std::sync::Arc;
+
+use super::Load;
 use super::{Indication, Protocol};
 use crate::interface::erased::{Action, Call, Common};
+use crate::interface::groups::Groups;
 use crate::interface::message::{DiskMark, Message as _};
-use crate::interface::placement::Placement;
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::stores::{MessageStore, RecordStore, Store, TimerNames};
 use crate::interface::workload;
-use crate::values::extras::Extras;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
 use crate::values::signature::Signer;
@@ -16,6 +18,7 @@ use crate::values::time::{Duration, Time};
 
 /// Where handlers leave what has a type of the protocol.
 pub(crate) struct Stores<P: Protocol> {
+    pub(crate) load: Arc<Load<P>>,
     pub(crate) messages: MessageStore<P::Message>,
     pub(crate) timers: TimerNames<P::Timer>,
     pub(crate) records: RecordStore<P::Record>,
@@ -24,8 +27,9 @@ pub(crate) struct Stores<P: Protocol> {
 
 impl<P: Protocol> Stores<P> {
     #[inline]
-    pub(crate) fn new() -> Self {
+    pub(crate) fn new(load: Arc<Load<P>>) -> Self {
         Self {
+            load,
             messages: MessageStore::new(),
             timers: TimerNames::new(),
             records: RecordStore::new(),
@@ -79,16 +83,27 @@ impl<P: Protocol> Context<'_, P> {
         self.call.common.is_voter(self.call.instance)
     }
 
-    /// Returns the settings of [`Protocol::EXTRA_KEYS`].
+    /// Returns the problem's own keys of `[workload]`, as they were drawn and [prepared](Protocol::prepare) for this run.
     #[inline]
-    pub fn extras(&self) -> &Extras {
-        self.call.common.extras
+    pub fn load(&self) -> &Load<P> {
+        &self.stores.load
+    }
+
+    /// Returns the keys of `[workload]` that only some problems have.
+    #[inline]
+    pub const fn groups(&self) -> &Groups {
+        self.call.common.groups
+    }
+
+    /// Returns the seed of the run, which can select a recorded case. Random choices come from [`random`](Self::random).
+    pub const fn seed(&self) -> u64 {
+        self.call.common.seed
     }
 
     /// Returns the node of the cluster that is nearest to a client on the network.
     pub fn nearest(&self, client: ClientId) -> NodeId {
-        let Common { cluster, regions, extras, .. } = *self.call.common;
-        let listed = extras.get::<Placement>().and_then(|it| it.nearest(client, regions, cluster));
+        let Common { cluster, regions, groups, .. } = *self.call.common;
+        let listed = groups.placement.nearest(client, regions, cluster);
         if let Some(node) = listed {
             return node;
         }
@@ -284,8 +299,8 @@ impl<P: Protocol> Context<'_, P> {
 
     /// Stops the timer, if it runs.
     ///
-    /// A timer that fires while its node is paused or busy waits in line with the messages. As in Erlang, it then reaches
-    /// `on_timer` even if an earlier input cancels or restarts it. So check there that it is still wanted.
+    /// A timer that fires while its node is paused or busy waits in line with the messages. If an earlier input cancels
+    /// or restarts it, it does not reach `on_timer`.
     #[inline]
     pub fn cancel_timer(&mut self, timer: P::Timer) {
         let timer = self.stores.timers.number(timer);

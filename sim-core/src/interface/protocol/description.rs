@@ -1,18 +1,40 @@
 //! What a protocol tells the simulator about itself, beside its handlers and its contract.
 
-use super::Protocol;
+use super::{Load, Protocol, Request, Voters};
 use crate::interface::pacing::Pacing;
 use crate::interface::premises::Premises;
+use crate::values::id::{Cluster, NodeId, OpId};
 use crate::values::time::Duration;
 
-/// See [`Description::timer_purpose`].
-pub type TimerPurpose<P> = fn(&P, <P as Protocol>::Timer) -> Option<String>;
+/// See [`Description::fetched`]. The arguments are the state of a receiver, its identity, and the message.
+pub type Fetched<P> = fn(&P, NodeId, &<P as Protocol>::Message) -> Vec<<P as Protocol>::Message>;
+
+/// See [`Description::replica_group`].
+pub type ReplicaGroup<P> =
+    fn(&<P as Protocol>::Config, Cluster, &Load<P>, &Request<P>) -> Option<u32>;
 
 /// The result of [`Protocol::describe`]. Begin with the default, and set the fields that apply.
 ///
 /// A new fact about configurations becomes a field here, so the trait does not grow and no implementation breaks.
 #[non_exhaustive]
 pub struct Description<P: Protocol> {
+    /// The fewest nodes of the cluster that can serve a request, if one number says that.
+    pub quorum_size: Option<u32>,
+    /// The voters of the controller, unless they stand apart from the nodes.
+    pub voters: Option<Voters>,
+    /// Says whether a message is for the [voter's process](Voters::as_processes) beside its receiver.
+    pub is_for_voter: fn(&P::Message) -> bool,
+    /// Says whether a leader has a write in its log or its state. With it, the kernel checks
+    /// [`NO_LOST_WRITE`](crate::durability::NO_LOST_WRITE) and counts the lost writes.
+    pub has_write: Option<fn(&P, OpId) -> bool>,
+    /// For a protocol whose messages name some data by its digest on the wire, although they hold it in memory: returns
+    /// the messages with the data that this receiver lacks. They are not delivered, but their size is added to the message's.
+    pub fetched: Option<Fetched<P>>,
+    /// Returns a number that a request shares with those that need the same nodes; `None` if all requests do. A fault
+    /// can stop one such group while the others are answered, so each has an outage of its own.
+    pub replica_group: ReplicaGroup<P>,
+    /// Whether a machine carries out `disk-full` and `disk-fail` itself. Otherwise they crash it.
+    pub returns_disk_errors: bool,
     /// What the guarantees assume of clocks and requests, beside the contract.
     pub premises: Premises,
     /// How long a node waits for a silent peer, where no setting is that time. The derived liveness timeout allows for it.
@@ -34,16 +56,18 @@ pub struct Description<P: Protocol> {
     /// Whether a node that is stopped leaves the cluster, and joins it again when it restarts. All nodes learn of both as
     /// of an operator's wish.
     pub leaves_on_stop: bool,
-    /// For a timer that serves several tasks: returns the one that is due, which a trace shows in place of the timer's name.
-    pub timer_purpose: Option<TimerPurpose<P>>,
-    /// If the last kinds of message were split off an earlier kind: the first of them, and that kind. Fingerprints count
-    /// them all as the earlier one, so stored runs still repeat.
-    pub split_kinds: Option<[&'static str; 2]>,
 }
 
 impl<P: Protocol> Default for Description<P> {
     fn default() -> Self {
         Self {
+            quorum_size: None,
+            voters: None,
+            is_for_voter: |_| false,
+            has_write: None,
+            fetched: None,
+            replica_group: |_, _, _, _| None,
+            returns_disk_errors: P::TRAITS.is_machine,
             premises: Premises::default(),
             implied_timeout: None,
             pacing: None,
@@ -53,8 +77,6 @@ impl<P: Protocol> Default for Description<P> {
             clients_reach_both_sides: false,
             deploys_gracefully: false,
             leaves_on_stop: false,
-            timer_purpose: None,
-            split_kinds: None,
         }
     }
 }

@@ -11,16 +11,16 @@ pub struct Traits {
     pub clients_on_network: bool,
     /// Whether the last node of the cluster is a controller, which stands for a replicated service. A scenario's `nodes`
     /// does not count it, and targets such as `random` and `all` do not choose it. Unless it is named, or has a region or
-    /// [voters](super::Protocol::voters), a partition leaves it with the largest group.
+    /// [voters](super::Description::voters), a partition leaves it with the largest group.
     pub has_controller: bool,
     /// Whether a scenario can give its nodes a start-up time and connections, with the keys of
     /// [`Process`](crate::process::Process).
     pub has_processes: bool,
     /// Whether each node simulates a [machine](crate::machine), and hears of faults through
-    /// [`on_machine`](super::Protocol::on_machine).
+    /// [`on_notice`](super::Protocol::on_notice).
     pub is_machine: bool,
     /// Whether an operator can change the members of the cluster; see
-    /// [`on_member_change`](super::Protocol::on_member_change).
+    /// [`on_notice`](super::Protocol::on_notice).
     pub changes_members: bool,
     /// Whether [`Premises::clock_offset`](super::Premises::clock_offset) also bounds how far clocks are from the true time. Clocks that are all set back
     /// still agree, but let nothing expire.

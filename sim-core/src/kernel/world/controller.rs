@@ -18,7 +18,7 @@ pub(super) struct Seats {
 
 impl World<'_> {
     pub(super) fn seat_voters(&mut self) {
-        if let Some(voters) = self.protocol.voters(self.setup.cluster()) {
+        if let Some(voters) = self.protocol.voters() {
             let leader = voters.first_leader.or_else(|| self.draw_voter(&voters.nodes));
             if voters.processes.is_some() {
                 self.add_voter_processes(&voters.nodes);

@@ -29,12 +29,12 @@ impl World<'_> {
         let again = Nemesis::resolve(target, &view, view.corrupt, &mut draw);
         let again: NodeSet = again.iter().filter(|node| view.corrupt.contains(*node)).collect();
         let fresh = self.victims(active, strike, target);
+        // Clients that are nodes have their sides too.
+        let odd = || (0..bodies).map(NodeId).filter(|node| node.0 % 2 == 1).collect();
         let against = match &conduct.against {
-            // Clients that are nodes have their sides too.
-            None => (0..bodies).map(NodeId).filter(|node| node.0 % 2 == 1).collect(),
-            Some(against) if against.0.iter().any(Target::is_honest_half) => {
-                self.honest_half(&fresh)
-            }
+            None => odd(),
+            Some(against) if against.0 == [Target::Odd] => odd(),
+            Some(against) if against.0.contains(&Target::HonestHalf) => self.honest_half(&fresh),
             Some(against) => {
                 let view = self.view();
                 Nemesis::resolve(against, &view, view.up, &mut draw)

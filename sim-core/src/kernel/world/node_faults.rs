@@ -34,6 +34,9 @@ impl World<'_> {
         let waits = faults.pauses > 0;
         let slow = !faults.work.is_zero();
         faults.backlog.push_back(input);
+        if let Input::Timer(timer) = input {
+            faults.fired.push(timer);
+        }
         if self.cost.as_ref().is_some_and(|cost| cost.verifiers > 0) {
             self.begin_verifying(instance, input);
         }
@@ -106,7 +109,7 @@ impl World<'_> {
         // While it waits for the other cores, the first is free to send.
         let free = faults.processor_free.max(ready + costs);
         if free == now && !behind {
-            if let Some(input) = faults.backlog.pop_front() {
+            if let Some(input) = faults.next_input() {
                 self.handle(instance, &input);
             }
             return;
@@ -127,7 +130,7 @@ impl World<'_> {
         if faults.pauses > 0 {
             return;
         }
-        let input = faults.backlog.pop_front();
+        let input = faults.next_input();
         self.note(instance, 9, 0);
         if let Some(input) = input {
             self.handle(instance, &input);

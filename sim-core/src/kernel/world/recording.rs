@@ -124,10 +124,7 @@ impl World<'_> {
         let (kind, what) = match input.copied() {
             None => (StepKind::Boot, "boots".to_owned()),
             Some(Input::Request(op)) => (StepKind::Request, words(Subject::Request(op))),
-            Some(Input::Timer(timer)) => {
-                let purpose = self.protocol.timer_purpose(instance, timer);
-                (StepKind::Timer, purpose.unwrap_or_else(|| words(Subject::Timer(timer))))
-            }
+            Some(Input::Timer(timer)) => (StepKind::Timer, words(Subject::Timer(timer))),
             Some(Input::Durable(mark)) => (StepKind::Durable, format!("up to {}", mark.0)),
             Some(Input::Message(from, message)) => {
                 ends = Some(Ends { from, to: node, sent: self.event });
@@ -188,13 +185,7 @@ impl World<'_> {
             }
             Text::Of(subject) => {
                 let is_read = sink.as_mut().map_or(contents.is_none(), |sink| sink.reads(&step));
-                let (words, value) = self.protocol.describe(subject, is_read);
-                match (subject, instance) {
-                    (Subject::Timer(timer), Some(instance)) if is_read => {
-                        (self.protocol.timer_purpose(instance, timer).unwrap_or(words), value)
-                    }
-                    _ => (words, value),
-                }
+                self.protocol.describe(subject, is_read)
             }
         };
         match (contents, sink) {

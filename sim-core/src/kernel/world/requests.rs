@@ -101,7 +101,7 @@ impl World<'_> {
     fn note_request(&mut self, op: OpId) {
         self.ledger.asked();
         if self.clients.has_groups {
-            let replicas = self.protocol.replica_group(op, self.common.cluster, self.common.extras);
+            let replicas = self.protocol.replica_group(op, self.common.cluster);
             // Only a write carries a value to its node.
             let is_write = self.protocol.application().request_payloads(op) > 0;
             self.clients.classify(op, (replicas, is_write), self.network.clients.place(op.client));

@@ -10,27 +10,26 @@ use crate::interface::protocol::{History, Protocol};
 use crate::kernel::host::{ErasedExperiment, ProtocolHost};
 use crate::results::exploration::{Bounds, Position};
 use crate::results::milestone::Milestones;
+use crate::results::observed::{Observed, Watch};
 use crate::results::outcome::Outcome;
-use crate::results::trace::{NodeState, StepSink, Struck, Trace};
-use crate::values::extras::Extras;
+use crate::results::trace::{NodeState, StepSink, Trace};
 use crate::values::id::NodeSet;
 use crate::values::time::{Duration, Time};
 
-/// An experiment with its additional settings.
-pub(crate) type Runnable<'a> = (&'a dyn ErasedExperiment, &'a Extras);
+/// An experiment without the types of its protocol.
+pub(crate) type Runnable<'a> = &'a dyn ErasedExperiment;
 
 /// Hands the world of a seed to `run`. If that returns the corrupt nodes, the run is reported.
 fn with_world(
-    (experiment, extras): Runnable<'_>,
+    experiment: Runnable<'_>,
     seed: u64,
     (keep, mut sink): (Keep, Option<&mut dyn StepSink>),
     run: &mut dyn FnMut(World<'_>) -> Option<NodeSet>,
 ) -> Vec<Section> {
-    let (setup, workload, contract) = experiment.parts(extras);
+    let (setup, workload, contract) = experiment.parts();
     let keeps_history = matches!(keep, Keep::Trace | Keep::History) && sink.is_none();
-    let extras = &experiment.prepare(extras, seed);
-    experiment.host(&contract.promise, extras, seed, keeps_history, &mut |host| {
-        let mut world = World::new(host, (setup, extras), workload, &contract, seed, keep);
+    experiment.host(&contract.promise, seed, keeps_history, &mut |host| {
+        let mut world = World::new(host, setup, workload, &contract, seed, keep);
         if sink.is_some() {
             world.protocol.application().keep_reads();
         }
@@ -82,23 +81,20 @@ impl Ended {
     }
 }
 
-/// Keeps the outcome alone.
-pub(crate) fn run(experiment: Runnable<'_>, seed: u64) -> Outcome {
-    complete(experiment, seed, (Keep::Nothing, None), false).0.outcome
-}
-
-/// Keeps the outcome, and counts all events.
-pub(crate) fn run_counted(experiment: Runnable<'_>, seed: u64) -> (Outcome, u64) {
-    let (Ended { outcome, events, .. }, _) =
-        complete(experiment, seed, (Keep::Nothing, None), false);
-    (outcome, events)
-}
-
-/// Keeps the outcome and the milestones, and counts all events.
-pub(crate) fn milestones(experiment: Runnable<'_>, seed: u64) -> (Outcome, u64, Milestones) {
-    let (Ended { outcome, events, milestones, .. }, _) =
-        complete(experiment, seed, (Keep::Milestones, None), false);
-    (outcome, events, milestones)
+/// Makes a run, and keeps what is asked for.
+pub(crate) fn observe(experiment: Runnable<'_>, seed: u64, watch: Watch<'_>) -> Observed {
+    let (kept, is_reported) = match watch {
+        Watch::Outcome | Watch::Work => ((Keep::Nothing, None), false),
+        Watch::Milestones => ((Keep::Milestones, None), false),
+        Watch::Contents => ((Keep::Contents, None), false),
+        Watch::Trace => ((Keep::Trace, None), false),
+        Watch::Stream(sink) => ((Keep::Trace, Some(sink)), false),
+        Watch::Report => ((Keep::Trace, None), true),
+        Watch::Sections => ((Keep::History, None), true),
+    };
+    let (Ended { outcome, events, milestones, contents, trace, .. }, sections) =
+        complete(experiment, seed, kept, is_reported);
+    Observed { outcome, events, milestones, contents, trace, sections }
 }
 
 /// Returns the horizon from which on liveness can be judged.
@@ -107,46 +103,9 @@ pub(crate) fn horizon_needed(experiment: Runnable<'_>, seed: u64) -> Option<Dura
     judged_from.map(|from| from.since(Time::ZERO))
 }
 
-/// Keeps the digest of all steps.
-pub(crate) fn run_with_contents(experiment: Runnable<'_>, seed: u64) -> (Outcome, u64) {
-    let (Ended { outcome, contents, .. }, _) =
-        complete(experiment, seed, (Keep::Contents, None), false);
-    (outcome, contents)
-}
-
-/// Keeps everything that happened.
-pub(crate) fn trace(experiment: Runnable<'_>, seed: u64) -> (Outcome, Trace) {
-    let (Ended { outcome, trace, .. }, _) = complete(experiment, seed, (Keep::Trace, None), false);
-    (outcome, trace)
-}
-
-/// Hands everything that happens to a sink, and keeps the faults that were injected.
-pub(crate) fn stream(
-    experiment: Runnable<'_>,
-    seed: u64,
-    sink: &mut dyn StepSink,
-) -> (Outcome, Vec<Struck>) {
-    let (Ended { outcome, trace, .. }, _) =
-        complete(experiment, seed, (Keep::Trace, Some(sink)), false);
-    (outcome, trace.schedule)
-}
-
 /// Keeps the states of the nodes that took part in these events.
 pub(crate) fn states(experiment: Runnable<'_>, seed: u64, events: Range<u64>) -> Vec<NodeState> {
     complete(experiment, seed, (Keep::States(events.start, events.end), None), false).0.states
-}
-
-/// Keeps the report and the trace.
-pub(crate) fn report(experiment: Runnable<'_>, seed: u64) -> (Outcome, Trace, Vec<Section>) {
-    let (Ended { outcome, trace, .. }, sections) =
-        complete(experiment, seed, (Keep::Trace, None), true);
-    (outcome, trace, sections)
-}
-
-/// Keeps the report.
-pub(crate) fn sections(experiment: Runnable<'_>, seed: u64) -> (Outcome, Vec<Section>) {
-    let (Ended { outcome, .. }, sections) = complete(experiment, seed, (Keep::History, None), true);
-    (outcome, sections)
 }
 
 /// Follows an order of choices, and says what may come after it.
@@ -180,21 +139,12 @@ pub(crate) fn words_of_order(
 }
 
 /// Keeps what the checkers were shown, which has the types of the protocol.
-pub(crate) fn history<P: Protocol>(
-    experiment: &Experiment<P>,
-    extras: &Extras,
-    seed: u64,
-) -> (Outcome, History<P>) {
-    let (setup, workload, contract) = experiment.parts(extras);
-    let extras = &experiment.prepare(extras, seed);
+pub(crate) fn history<P: Protocol>(experiment: &Experiment<P>, seed: u64) -> (Outcome, History<P>) {
+    let (setup, workload, contract) = experiment.parts();
     let mut host = None;
     let outcome = catch_unwind(AssertUnwindSafe(|| {
-        let host =
-            host.insert(ProtocolHost::new(experiment, &contract.promise, extras, seed, true));
-        World::new(host, (setup, extras), workload, &contract, seed, Keep::History)
-            .run()
-            .unpacked()
-            .outcome
+        let host = host.insert(ProtocolHost::new(experiment, &contract.promise, seed, true));
+        World::new(host, setup, workload, &contract, seed, Keep::History).run().unpacked().outcome
     }));
     (
         outcome.unwrap_or_else(|payload| Outcome::panicked(seed, message_of(payload))),

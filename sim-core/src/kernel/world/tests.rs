@@ -25,12 +25,12 @@ pub(super) fn world<'a>(
     messages: impl IntoIterator<Item = Note>,
     traced: bool,
 ) -> World<'a> {
-    let mut host = ProtocolHost::new(toy, &contract.promise, &LATEST, 1, traced);
+    let mut host = ProtocolHost::new(toy, &contract.promise, 1, traced);
     for message in messages {
         host.stores.messages.put(message);
     }
     let keep = if traced { Keep::Trace } else { Keep::Nothing };
-    World::new(Box::leak(Box::new(host)), (&toy.setup, &LATEST), &toy.workload, contract, 1, keep)
+    World::new(Box::leak(Box::new(host)), &toy.setup, &toy.workload, contract, 1, keep)
 }
 
 /// Everything that befalls messages: storms, disks that take time, costs, every strategy of liars.
@@ -69,15 +69,9 @@ fn every_message_and_indication_is_given_back_once() {
     for toy in storms() {
         let contract = toy.contract();
         for seed in 0..10 {
-            let mut host = ProtocolHost::new(&toy, &contract.promise, &LATEST, seed, false);
-            let mut world = World::new(
-                &mut host,
-                (&toy.setup, &LATEST),
-                &toy.workload,
-                &contract,
-                seed,
-                Keep::Nothing,
-            );
+            let mut host = ProtocolHost::new(&toy, &contract.promise, seed, false);
+            let mut world =
+                World::new(&mut host, &toy.setup, &toy.workload, &contract, seed, Keep::Nothing);
             world.play();
             let owed = world.owed();
             let stored = host.stored();
@@ -131,5 +125,3 @@ fn an_attempt_is_forwarded_as_often_as_there_are_nodes() {
         assert_eq!((0..10).take_while(|_| world.clients.forwards(op)).count(), expected);
     }
 }
-
-static LATEST: crate::extras::Extras = crate::extras::Extras::NONE;

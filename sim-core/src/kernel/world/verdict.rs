@@ -82,7 +82,7 @@ impl World<'_> {
 
     pub(super) fn quorum_groups(&self, nodes: &NodeSet) -> Vec<QuorumGroup> {
         let mut instances = nodes.iter().map(super::instance_of).chain(self.voter_processes());
-        self.protocol.quorum_groups(&mut instances, self.common.extras)
+        self.protocol.quorum_groups(&mut instances)
     }
 
     /// The groups that lack their quorum; `None` if the number in the contract tells that.

@@ -5,12 +5,11 @@
 
 use sim_core::call_failures::{CallFailures, CallId};
 use sim_core::call_time::CallTime;
-use sim_core::extras::Extras;
-use sim_core::id::{Cluster, NodeId};
+use sim_core::id::NodeId;
+use sim_core::problem::Run;
 use sim_core::providers::{Providers, Traffic};
 use sim_core::time::{Duration, DurationRange, Time};
 
-use super::panel::ExtraLoad;
 use super::turns::{Turn, are_groups, has_lead};
 use super::{Choice, Load};
 
@@ -40,8 +39,8 @@ impl Call {
 }
 
 /// The calls of one run.
-#[derive(Default)]
-pub(super) struct Calls {
+#[derive(Clone, Default, Debug)]
+pub struct Calls {
     failures: CallFailures,
     providers: Providers,
     seed: u64,
@@ -57,29 +56,24 @@ pub(super) struct Calls {
 }
 
 impl Calls {
-    pub(super) fn of(cluster: Cluster, extras: &Extras) -> Self {
-        let (failures, providers): (CallFailures, Providers) =
-            (extras.settings(), extras.settings());
-        let mut calls = Self {
-            providers: providers.in_effect(&failures),
-            failures,
-            seed: extras.seed(),
+    /// The calls of a run, before it is known what the agents answer.
+    fn of(load: &Load, &Run { cluster, seed, groups, .. }: &Run<'_>) -> Self {
+        let providers = groups.providers.clone().in_effect(&groups.failures);
+        Self {
+            thinking: load.thinking(cluster, seed),
+            turns: (load.ask.clone(), load.ask_next_after),
+            tokens: if providers.has_limits() { load.tokens(cluster, seed) } else { Vec::new() },
+            providers,
+            failures: groups.failures.clone(),
+            seed,
             agents: cluster.n,
             ..Self::default()
-        };
-        if let Some(extra) = extras.get::<ExtraLoad>() {
-            calls.thinking = extra.thinking(cluster, extras.seed());
-            calls.turns = (extra.ask.clone(), extra.ask_next_after);
-            if calls.providers.has_limits() {
-                calls.tokens = extra.tokens(cluster, extras.seed());
-            }
         }
-        calls
     }
 
     /// The same in a run with this load.
-    pub(super) fn in_run(load: &Load, cluster: Cluster, extras: &Extras) -> Self {
-        let mut calls = Self::of(cluster, extras);
+    pub(super) fn in_run(load: &Load, run: &Run<'_>) -> Self {
+        let mut calls = Self::of(load, run);
         if are_groups(&calls.turns.0) {
             let says = |node: NodeId| match &load.case {
                 Some(case) => Some(case.agents[node.index()].says)
@@ -87,7 +81,7 @@ impl Calls {
                     .map(|it| it.favourite()),
                 None => Some(load.opinion(node)),
             };
-            calls.answers = cluster.nodes().map(says).collect();
+            calls.answers = run.cluster.nodes().map(says).collect();
         }
         calls
     }
@@ -278,8 +272,8 @@ impl Calls {
 pub fn call_of_round_at(
     now: Time,
     (node, round): (NodeId, u64),
-    cluster: Cluster,
-    extras: &Extras,
+    load: &Load,
+    run: &Run<'_>,
 ) -> Option<(DurationRange, bool)> {
-    Calls::of(cluster, extras).end_of(node, round, Some(now))
+    Calls::of(load, run).end_of(node, round, Some(now))
 }

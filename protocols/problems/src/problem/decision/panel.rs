@@ -1,81 +1,16 @@
 //! The agents of a vote as callers of models: what each answers, how long it thinks and what a call costs.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use sim_core::call_time::CallTime;
 use sim_core::id::{Cluster, NodeId};
-use sim_core::rng::{Key, Random as _, Ratio};
+use sim_core::rng::{Key, Random as _};
 use sim_core::time::{Duration, DurationRange};
 
 use super::agents::{Given, by_node};
 use super::turns::Turn;
 use super::{AgentBehavior, AnswerTable, Answers, Case, Choice, Load, Opinion, THEN, WORTH_MAX};
 use crate::algorithms::election::OPTIONS_MAX;
-
-/// The keys of `[workload]` that came after [`Load`] was released.
-#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(super) struct ExtraLoad {
-    /// The option that holds if no agent decides, such as "reject". It counts as the decision in all metrics of
-    /// the outcome.
-    default: Option<String>,
-    /// Recorded answers: a file of CSV, JSON or JSON Lines, or a table with `file` (one or several) and the names
-    /// of its columns. Each question is one run.
-    answers: Option<Answers>,
-    /// Agents of `answers` that vote, by name; all by default. With `tie = "first"` a tie goes to the earliest.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    panel: Vec<String>,
-    /// Agents of `answers`, of which the last is asked only if the others disagree. It adds a panel, which is
-    /// stored as `["small", "medium", "then:large"]`.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    cascade: Vec<String>,
-    /// Whether `answers` are grades, so that agents prefer those near their own; `rule = "median"` implies it.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    grades: bool,
-    /// Agents that always give one answer, such as `{ n2 = "approve" }`; those of `answers` by name.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    always: BTreeMap<String, String>,
-    /// Time that each agent takes to answer, by node or in the order of `answers`; a list that is too short
-    /// starts over.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    thinking: Vec<CallTime>,
-    /// Tokens of one model call of each agent, by node or in the order of `answers`; a list that is too short
-    /// starts over.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    tokens: Vec<u64>,
-    /// Price of one model call of each agent in any currency, by node or in the order of `answers`; a list that is too short
-    /// starts over.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    price: Vec<f64>,
-    /// Agents with the conduct `lying` that know the correct option, and all vote for the wrong one that most others
-    /// say. A Byzantine agent with `strategy = "wrong"` is stored as one of these.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("x-drawn" = false))]
-    pub(super) misleading: Vec<NodeId>,
-    /// Agents that are asked one after the other, for as long as nothing is decided. The others abstain and cost nothing.
-    /// By default all are asked at once. With lists such as `[["n1", "n2"], ["n0"]]`, groups are asked until one answer
-    /// leads by as many as the first group has agents.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(extend("x-drawn" = false))]
-    pub(super) ask: Vec<Turn>,
-    /// Time after which the next of these agents is asked, unless a failed call brings that forward; default: at once, and
-    /// for groups after the slowest call.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "ask"))]
-    pub(super) ask_next_after: Option<Duration>,
-    /// Option that lets a change pass; by default the one that is called "approve", "accept", "merge" or "on". A change is good
-    /// if this option is the correct one, and bad otherwise.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false, "x-needs" = "truth or answers"))]
-    passing: Option<String>,
-    /// Share of the changes that are bad; by default each option is correct equally often.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("x-drawn" = false))]
-    bad_changes: Option<Ratio>,
-}
 
 /// The usual names of the option that lets a change pass.
 pub const PASSING: [&str; 4] = ["approve", "accept", "merge", "on"];
@@ -126,33 +61,16 @@ fn repeated<T: Clone>(list: &[T], cluster: Cluster, question: Option<&Question<'
     cluster.nodes().filter_map(|node| by_node(list, place(node)).cloned()).collect()
 }
 
-impl ExtraLoad {
-    pub(super) const KEYS: &[&str] = &[
-        "default",
-        "answers",
-        "panel",
-        "cascade",
-        "grades",
-        "always",
-        "thinking",
-        "tokens",
-        "price",
-        "misleading",
-        "ask",
-        "ask_next_after",
-        "passing",
-        "bad_changes",
-    ];
-
+impl Load {
     /// Whether agents take the time of a model call, stated or recorded.
     pub(super) fn has_calls(&self) -> bool {
         !self.thinking.is_empty() || self.answers.is_some()
     }
 
     /// Whether decisions can be right or wrong.
-    pub(super) fn has_truth(&self, load: &Load) -> bool {
+    pub(super) fn has_truth(&self) -> bool {
         let is_recorded = |answers: &Answers| answers.table().truths.iter().any(Option::is_some);
-        load.truth.is_some() || self.answers.as_ref().is_some_and(is_recorded)
+        self.truth.is_some() || self.answers.as_ref().is_some_and(is_recorded)
     }
 
     fn question(&self, seed: u64) -> Option<Question<'_>> {
@@ -188,41 +106,36 @@ impl ExtraLoad {
     }
 
     /// The number of an option by its name.
-    fn option(&self, load: &Load, name: &str) -> Option<u32> {
+    fn option_named(&self, name: &str) -> Option<u32> {
         match &self.answers {
             Some(answers) => answers.table().find(name),
-            None => load.options.iter().position(|known| known == name).map(|place| place as u32),
+            None => self.options.iter().position(|known| known == name).map(|place| place as u32),
         }
     }
 
     /// The number of the option that lets a change pass, if the vote is about one.
-    pub(super) fn passing(&self, load: &Load) -> Option<u32> {
+    pub(super) fn passing(&self) -> Option<u32> {
         if let Some(name) = &self.passing {
-            return self.option(load, name);
+            return self.option_named(name);
         }
-        let options = self.answers.as_ref().map_or(&load.options, |it| &it.table().texts);
+        let options = self.answers.as_ref().map_or(&self.options, |it| &it.table().texts);
         let is_usual = |name: &String| PASSING.iter().any(|usual| name.eq_ignore_ascii_case(usual));
         options.iter().take(OPTIONS_MAX).position(is_usual).map(|place| place as u32)
     }
 
     /// The load with the correct option of one run, if the share of bad changes decides it.
-    fn with_change(&self, load: &Load, key: Key) -> Option<Load> {
+    fn with_change(&self, key: Key) -> Option<Self> {
         let (share, mut draw) = (self.bad_changes?, key.member(OF_CHANGE));
-        let good = Choice::new(self.passing(load)? as u8, load.count());
+        let good = Choice::new(self.passing()? as u8, self.count());
         let correct = if draw.chance(share) { good.other(&mut draw)? } else { good };
 
-        let mut load = load.clone();
-        load.truth.as_mut()?.option = Some(load.options[correct.index()].clone());
+        let mut load = self.clone();
+        load.truth.as_mut()?.option = Some(self.options[correct.index()].clone());
         Some(load)
     }
 
     /// By node: the option that it always says.
-    fn fixed(
-        &self,
-        load: &Load,
-        cluster: Cluster,
-        question: Option<&Question<'_>>,
-    ) -> Vec<Option<u32>> {
+    fn fixed(&self, cluster: Cluster, question: Option<&Question<'_>>) -> Vec<Option<u32>> {
         if self.always.is_empty() {
             return Vec::new();
         }
@@ -231,20 +144,15 @@ impl ExtraLoad {
                 || node.to_string(),
                 |it| it.table.agents[it.agents[node.index()]].clone(),
             );
-            self.option(load, self.always.get(&name)?)
+            self.option_named(self.always.get(&name)?)
         };
         cluster.nodes().map(of).collect()
     }
 
     /// What each node answers to a recorded question, and the options of the vote.
-    fn answered(
-        &self,
-        load: &Load,
-        cluster: Cluster,
-        question: &Question<'_>,
-    ) -> (Vec<Option<u32>>, Vec<u32>) {
+    fn answered(&self, cluster: Cluster, question: &Question<'_>) -> (Vec<Option<u32>>, Vec<u32>) {
         let mut given = question.by_node(&question.table.answers).unwrap_or_default();
-        for (answer, fixed) in given.iter_mut().zip(self.fixed(load, cluster, Some(question))) {
+        for (answer, fixed) in given.iter_mut().zip(self.fixed(cluster, Some(question))) {
             *answer = fixed.or(*answer);
         }
         if let Some(node) = self.spared(&given) {
@@ -255,19 +163,19 @@ impl ExtraLoad {
     }
 
     /// The load of one run; `None` if all runs have the same.
-    pub(super) fn drawn(&self, load: &Load, cluster: Cluster, key: Key, seed: u64) -> Option<Load> {
+    pub(super) fn with_case(&self, cluster: Cluster, key: Key, seed: u64) -> Option<Self> {
         let Some(question) = self.question(seed) else {
-            if !load.has_case() && self.always.is_empty() {
+            if !self.has_case() && self.always.is_empty() {
                 return None;
             }
-            let opinion = |option: u32| Opinion::plain(Choice::new(option as u8, load.count()));
+            let opinion = |option: u32| Opinion::plain(Choice::new(option as u8, self.count()));
             let opinions =
-                self.fixed(load, cluster, None).into_iter().map(|it| it.map(opinion)).collect();
-            let (changed, given) = (self.with_change(load, key), Given { opinions, truth: None });
-            let case = Case::draw_given(changed.as_ref().unwrap_or(load), cluster, key, &given);
-            return Some(Load { case: Some(case), ..load.clone() });
+                self.fixed(cluster, None).into_iter().map(|it| it.map(opinion)).collect();
+            let (changed, given) = (self.with_change(key), Given { opinions, truth: None });
+            let case = Case::draw_given(changed.as_ref().unwrap_or(self), cluster, key, &given);
+            return Some(Load { case: Some(case), ..self.clone() });
         };
-        let (answers, options) = self.answered(load, cluster, &question);
+        let (answers, options) = self.answered(cluster, &question);
         let place = |text: Option<u32>| options.iter().position(|known| Some(*known) == text);
         let opinion = |answer: &Option<u32>| {
             let mut worth = vec![0; options.len()];
@@ -289,7 +197,7 @@ impl ExtraLoad {
             truth: truth.map(|place| Choice::new(place as u8, options.len() as u8)),
         };
         let names = options.iter().map(|text| question.table.texts[*text as usize].clone());
-        let mut load = Load { options: names.collect(), ..load.clone() };
+        let mut load = Load { options: names.collect(), ..self.clone() };
         load.case = Some(Case::draw_given(&load, cluster, key, &given));
         Some(load)
     }
@@ -309,7 +217,7 @@ impl ExtraLoad {
             && let (Some(question), Some((last, first))) = (&question, times.split_last_mut())
         {
             // The last agent begins when all others have answered. If it is spared, its blank ballot ends the vote.
-            let (given, _) = self.answered(&Load::default(), cluster, question);
+            let (given, _) = self.answered(cluster, question);
             let own = if self.spared(&given).is_some() { CallTime::INSTANT } else { last.clone() };
             let spans = || first.iter().map(CallTime::span);
             let min = own.span().min + spans().map(|it| it.min).max().unwrap_or_default();
@@ -328,24 +236,23 @@ impl ExtraLoad {
     }
 
     /// The panel of a run whose load was drawn. What the scenario sets replaces what was recorded.
-    pub(super) fn panel(&self, load: &Load, cluster: Cluster, seed: u64) -> Panel {
+    pub(super) fn panel(&self, cluster: Cluster, seed: u64) -> Panel {
         let question = self.question(seed);
-        let (default, fixed) =
-            (self.default.as_ref(), self.fixed(load, cluster, question.as_ref()));
+        let (default, fixed) = (self.default.as_ref(), self.fixed(cluster, question.as_ref()));
         let is_itself = |node: &NodeId| {
             fixed.get(node.index()).copied().flatten().is_none()
-                && load.conduct(*node, cluster) == AgentBehavior::Honest
+                && self.conduct(*node, cluster) == AgentBehavior::Honest
         };
         let candidates = cluster.nodes().filter(is_itself);
         let mut panel = Panel {
-            default: default.and_then(|name| self.option(load, name)),
-            passing: self.passing(load),
+            default: default.and_then(|name| self.option_named(name)),
+            passing: self.passing(),
             tokens: self.tokens(cluster, seed),
             prices: repeated(&self.price, cluster, question.as_ref()),
             ..Panel::default()
         };
         if let (Some(question), Some(answers)) = (&question, &self.answers) {
-            let (given, options) = self.answered(load, cluster, question);
+            let (given, options) = self.answered(cluster, question);
             panel.options = options;
             panel.truth = question.table.truths[question.number];
             let agent = |node: NodeId| question.agents[node.index()];
@@ -358,14 +265,14 @@ impl ExtraLoad {
                 panel.tokens.truncate(node);
                 panel.prices.truncate(node);
             }
-        } else if let Some(truth) = &load.truth {
+        } else if let Some(truth) = &self.truth {
             let competence =
                 |node: &NodeId| by_node(&truth.competence, *node).map_or(0, |it| it.of(u64::MAX));
             panel.truth =
-                load.case.as_ref().and_then(|case| case.truth).map(|it| it.index() as u32);
+                self.case.as_ref().and_then(|case| case.truth).map(|it| it.index() as u32);
             // Its opinion counts even if the team does not ask it, or its call for the team fails.
             let thinks = |node: NodeId| {
-                Some(load.case.as_ref()?.agents[node.index()].thinks.favourite().index() as u32)
+                Some(self.case.as_ref()?.agents[node.index()].thinks.favourite().index() as u32)
             };
             let best = candidates.min_by_key(|node| Reverse(competence(node)));
             panel.best = best.map(|node| (node, thinks(node)));
@@ -389,11 +296,11 @@ impl ExtraLoad {
         })
     }
 
-    fn error_of_changes(&self, load: &Load) -> Option<(&'static str, String)> {
+    fn error_of_changes(&self) -> Option<(&'static str, String)> {
         self.bad_changes?;
-        let reason = if load.truth.as_ref().is_none_or(|truth| truth.option.is_some()) {
+        let reason = if self.truth.as_ref().is_none_or(|truth| truth.option.is_some()) {
             "bad_changes needs agents with a `competence`, and no fixed `truth.option`"
-        } else if self.passing(load).is_none() || load.options.len() < 2 {
+        } else if self.passing().is_none() || self.options.len() < 2 {
             "bad_changes needs the option that lets a change pass: add passing=OPTION"
         } else {
             return None;
@@ -402,7 +309,7 @@ impl ExtraLoad {
     }
 
     /// What is wrong with these keys, as `(key, reason)`.
-    pub(super) fn error(&self, load: &Load, cluster: Cluster) -> Option<(&'static str, String)> {
+    pub(super) fn error_of_panel(&self, cluster: Cluster) -> Option<(&'static str, String)> {
         let table = self.answers.as_ref().map(Answers::table);
         let listed = |names: &[String]| {
             let more = if names.len() > 8 { ", …" } else { "" };
@@ -411,12 +318,12 @@ impl ExtraLoad {
         let named = self.default.iter().map(|name| ("default", name));
         let named = named.chain(self.passing.iter().map(|name| ("passing", name)));
         for (key, name) in named.chain(self.always.values().map(|name| ("always", name))) {
-            if self.option(load, name).is_none() {
-                let options = listed(table.map_or(&load.options, |table| &table.texts));
+            if self.option_named(name).is_none() {
+                let options = listed(table.map_or(&self.options, |table| &table.texts));
                 return Some((key, format!("`{name}` is none of the options: {options}")));
             }
         }
-        if let Some(error) = self.error_of_turns().or_else(|| self.error_of_changes(load)) {
+        if let Some(error) = self.error_of_turns().or_else(|| self.error_of_changes()) {
             return Some(error);
         }
         let asked = Vec::from_iter(self.ask.iter().flat_map(Turn::agents).copied());
@@ -491,10 +398,10 @@ impl ExtraLoad {
             );
             return Some(("answers", reason));
         }
-        if load.truth.is_some()
-            || load.impartial
-            || !load.worth.is_empty()
-            || !load.opinions.is_empty()
+        if self.truth.is_some()
+            || self.impartial
+            || !self.worth.is_empty()
+            || !self.opinions.is_empty()
         {
             let reason = "answers says what the agents think, so remove truth, worth, impartial and opinions";
             return Some(("answers", reason.to_owned()));

@@ -5,18 +5,17 @@
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use sim_core::extras::Extras;
 use sim_core::id::NodeId;
 use sim_core::time::Duration;
 
 use super::Choice;
-use super::panel::ExtraLoad;
+use super::Load;
 
 /// An agent, or a list of agents that are asked together.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(untagged, expecting = "an agent such as n0, or a list of agents")]
 #[schemars(inline)]
-pub(super) enum Turn {
+pub enum Turn {
     Agent(NodeId),
     Group(Vec<NodeId>),
 }
@@ -65,14 +64,16 @@ pub enum Progress {
 /// How far a vote has come with these ballots, of which a blank one has no choice, after it has `waited` so long. `None`
 /// unless it asks groups.
 pub fn progress(
-    extras: &Extras,
+    load: &Load,
     ballots: &[(NodeId, Option<Choice>)],
     waited: Duration,
 ) -> Option<Progress> {
-    let extra = extras.get::<ExtraLoad>().filter(|it| are_groups(&it.ask))?;
+    if !are_groups(&load.ask) {
+        return None;
+    }
     let has_voted = |agent: &NodeId| ballots.iter().any(|(voter, _)| voter == agent);
     let is_complete = |turn: &Turn| turn.agents().iter().all(has_voted);
-    let turns = &extra.ask;
+    let turns = &load.ask;
     let Some(latest) = turns.iter().rposition(|turn| turn.agents().iter().any(has_voted)) else {
         return Some(Progress::Open);
     };
@@ -80,7 +81,7 @@ pub fn progress(
     // A ballot can overtake those of an earlier group, which are given up only after their time.
     let silent = turns[..latest].iter().filter(|turn| !is_complete(turn)).count() as u64;
     let patience =
-        extra.ask_next_after.unwrap_or(Duration::LONGEST).as_nanos().saturating_mul(silent);
+        load.ask_next_after.unwrap_or(Duration::LONGEST).as_nanos().saturating_mul(silent);
     let is_over = is_complete(&turns[latest]) && waited.as_nanos() >= patience;
 
     let is_last = latest + 1 == turns.len();

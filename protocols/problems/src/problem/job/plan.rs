@@ -3,7 +3,6 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use sim_core::call_time::CallTime;
-use sim_core::extras::ExtraKeys;
 use sim_core::time::{Duration, DurationRange};
 
 /// The most stages of a job. Each has metrics of its own.
@@ -108,13 +107,6 @@ fn of_agent<T>(list: &[T], agent: usize) -> Option<&T> {
 }
 
 impl Plan {
-    /// The names of its keys.
-    pub const NAMES: &[&str] =
-        &["stage", "members", "thinking", "tokens", "price", "stage_budget", "tools"];
-
-    /// Its keys.
-    pub const KEYS: ExtraKeys = ExtraKeys::of::<Self>(Self::NAMES);
-
     /// The names of the agents, in the order of the lists by agent.
     pub fn members(&self) -> Vec<String> {
         let mut members = self.members.clone();

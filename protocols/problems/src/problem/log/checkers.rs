@@ -434,8 +434,10 @@ mod tests {
             let names = Log::PROPERTIES.iter().enumerate().filter(|(at, _)| chosen >> at & 1 == 1);
             let promise = Promise(names.map(|(_, name)| *name).collect());
             let cluster = Cluster { n: 3 };
-            let (mut chain, mut list) =
-                (Log::checkers(cluster, &promise), Log::properties(cluster, &promise));
+            let (mut chain, mut list) = (
+                Log::checkers(&Default::default(), cluster, &promise),
+                Log::properties(cluster, &promise),
+            );
             assert!(chain.names().iter().map(|(name, _)| name).eq(&promise.0));
             assert_eq!(chain.names(), list.names());
             let mut found = [Vec::new(), Vec::new()];

@@ -1,19 +1,18 @@
 //! What must survive a restart, and what must justify a step.
 
 use sim_core::audit::{RestartCheck, StepCheck};
-use sim_core::protocol::Protocol;
 use sim_core::protocol_event::ProtocolEvent;
 
-use super::super::HotStuff;
 use super::super::message::{Message, Record};
-use super::Consensus;
+use super::HotStuff;
 use crate::replication::intersecting_quorum;
+use crate::replication::ordering::Ordered;
 
-impl Consensus {
+impl HotStuff {
     pub(crate) fn compare_restart(
         &self,
         after: &Self,
-        check: &mut RestartCheck<'_, impl Protocol>,
+        check: &mut RestartCheck<'_, Ordered<Self>>,
     ) {
         check.at_least("last vote", &self.voted, &after.voted);
         check.at_least("last proposal", &self.proposed, &after.proposed);
@@ -24,21 +23,20 @@ impl Consensus {
         check.at_least("lock", &promised, &after.locked);
     }
 
-    pub(crate) fn justify(&self, step: &mut StepCheck<'_, HotStuff>) {
+    pub(crate) fn justify(&self, step: &mut StepCheck<'_, Ordered<Self>>) {
         for (_, sent) in step.sent() {
-            let Message::Vote { block: header, .. } = sent else { continue };
+            let Some(Message::Vote { block: header, .. }) = sent.message() else { continue };
             let view = header.view;
-            let is_first = step
-                .persisted()
-                .iter()
-                .any(|it| matches!(it, Record::Vote { voted, .. } if *voted == view));
+            let is_first = step.persisted().iter().any(
+                |it| matches!(it.record(), Some(Record::Vote { voted, .. }) if *voted == view),
+            );
             step.require(view <= self.voted, || {
                 format!("voted in view {view}, but does not hold that vote")
             });
             // The record of the vote has the lock of that moment.
             for record in step.persisted().iter().filter(|_| is_first) {
-                if let (Record::Vote { voted, locked }, Some(block)) =
-                    (record, self.blocks.get(&header.id()))
+                if let (Some(Record::Vote { voted, locked }), Some(block)) =
+                    (record.record(), self.blocks.get(&header.id()))
                 {
                     let justify = block.justify.block.view;
                     step.require(*voted != view || justify >= *locked, || {
@@ -69,7 +67,7 @@ impl Consensus {
             intersecting_quorum(self.cluster),
             did,
             "have voted in it or later",
-            |it| matches!(it, HotStuff::Replica(it) if it.consensus.voted >= view),
+            |it| it.consensus().is_some_and(|it| it.voted >= view),
         );
     }
 }

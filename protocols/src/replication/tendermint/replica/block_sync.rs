@@ -7,7 +7,8 @@ use sim_core::rng::Random as _;
 use sim_core::time::{Duration, DurationRange, Time};
 
 use super::super::Context;
-use super::super::gossip::{Due, Gossip};
+use super::super::Timer;
+use super::super::gossip::Gossip;
 use super::super::message::{Height, Message};
 use super::Replica;
 
@@ -39,24 +40,26 @@ pub(super) struct BlockSync {
 }
 
 impl Replica {
-    fn gossip(&mut self) -> &mut Gossip {
+    pub(super) fn gossip(&mut self) -> &mut Gossip {
         self.gossip.as_mut().expect("it gossips")
     }
 
     pub(super) fn begin_block_sync(&mut self, ctx: &mut Context<'_>) {
         self.block_sync =
             Some(BlockSync { since: ctx.elapsed(), first_height: self.height, best: None });
-        self.gossip().plan(SWITCH_INTERVAL, Due::Switch, ctx);
+        ctx.set_timer(Timer::Switch, SWITCH_INTERVAL);
         for peer in ctx.cluster().others(ctx.me()) {
             self.gossip().strangers.insert(peer);
-            self.gossip().plan(ctx.random().between(FIRST_DIAL), Due::Dial(peer), ctx);
+            let after = ctx.random().between(FIRST_DIAL);
+            ctx.set_timer(Timer::Dial(peer), after);
         }
     }
 
     pub(super) fn dial(&mut self, peer: NodeId, ctx: &mut Context<'_>) {
         if self.gossip().strangers.contains(peer) {
             ctx.send(peer, Message::Status { height: DIAL });
-            self.gossip().plan(ctx.random().between(REDIAL), Due::Dial(peer), ctx);
+            let after = ctx.random().between(REDIAL);
+            ctx.set_timer(Timer::Dial(peer), after);
         }
     }
 
@@ -119,7 +122,7 @@ impl Replica {
                 self.tell_all(Message::Status { height: self.height }, ctx);
             }
             if ctx.elapsed().since(since) < PEER_WAIT + PEER_TIMEOUT {
-                return self.gossip().plan(SWITCH_INTERVAL, Due::Switch, ctx);
+                return ctx.set_timer(Timer::Switch, SWITCH_INTERVAL);
             }
         }
 

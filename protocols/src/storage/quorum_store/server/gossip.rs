@@ -8,8 +8,8 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 
+use super::super::Context;
 use super::super::signal::Signal;
-use super::super::{Context, more_config};
 
 pub(super) const INTERVAL: Duration = Duration::from_secs(1);
 
@@ -60,7 +60,7 @@ impl Gossip {
             self.lenient_until = now + LOCAL_PAUSE;
         }
 
-        let (conviction, mut live) = (more_config(ctx).conviction(), Vec::new());
+        let (conviction, mut live) = (ctx.config().conviction(), Vec::new());
         for node in ctx.cluster().others(me) {
             let is_silent =
                 now >= self.lenient_until && now.since(self.heard[node.index()]) > conviction;

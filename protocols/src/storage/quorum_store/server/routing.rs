@@ -8,7 +8,7 @@ use sim_core::rng::Random as _;
 use sim_core::time::{Duration, Time};
 
 use super::super::coordinator::Route;
-use super::super::{Context, data_centre, more_config};
+use super::super::{Context, data_centre};
 use crate::problem::register::Quorum;
 
 /// The latest reads that stand for Cassandra's decaying histogram.
@@ -47,7 +47,7 @@ impl Routing {
         quorums: &[Quorum],
         ctx: &Context<'_>,
     ) -> (Route, Option<NodeId>) {
-        let (me, settings) = (ctx.me(), more_config(ctx));
+        let (me, settings) = (ctx.me(), ctx.config());
         let (rack, local) = (ctx.region(me), data_centre(me, ctx));
         live.sort_by_key(|node| {
             let has_timed_out = self

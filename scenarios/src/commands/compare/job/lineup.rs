@@ -244,7 +244,7 @@ impl Lineup {
 
     /// Whether its decisions let changes pass.
     pub(super) fn approves(&self) -> bool {
-        self.point.simulation.columns().iter().any(|column| column.metric == FALSE_APPROVAL)
+        self.point.simulation.facts().columns.iter().any(|column| column.metric == FALSE_APPROVAL)
     }
 
     pub(super) fn size(&self) -> u32 {

@@ -8,9 +8,10 @@ use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 use sim_core::call_failures::{CallFailures, CallId};
 use sim_core::call_time::CallTime;
+use sim_core::groups::Groups;
 use sim_core::id::Cluster;
 use sim_core::problem::Problem as _;
-use sim_core::rng::{Stream, Streams};
+use sim_core::problem::Run;
 use sim_core::time::{Duration, DurationRange};
 
 use super::design::Design;
@@ -133,7 +134,8 @@ fn recorded(
 /// The same for a question that is drawn.
 fn drawn(load: &Load, agents: usize, seed: u64) -> (u32, Vec<Option<u32>>) {
     let load =
-        Decision::drawn(load, Cluster { n: agents as u32 }, Streams::new(seed).key(Stream::Load));
+        Decision::drawn(load, &Run::new(Cluster { n: agents as u32 }, seed, &Groups::default()))
+            .into_owned();
     let case = load.case.as_ref().expect("agents with a competence have a case");
     let said = case.agents.iter().map(|agent| Some(agent.says.favourite().index() as u32));
     (case.truth.expect("they have a truth").index() as u32, said.collect())

@@ -311,7 +311,7 @@ impl Driver {
             return Duty::Finish.fulfil(ctx.me(), ctx);
         };
 
-        let seed = Digest::of(&(ctx.extras().seed(), round.tasks.len()));
+        let seed = Digest::of(&(ctx.seed(), round.tasks.len()));
         let op = operations.add(None, Asked::from(seed as u32), ctx);
         let request = task.request.unwrap_or_else(|| self.cluster.client().write(&op));
         let at = task

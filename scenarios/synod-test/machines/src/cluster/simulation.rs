@@ -18,12 +18,12 @@ use sim_core::id::NodeId;
 use sim_core::machine::{Evidence, Judge, Programs};
 use sim_core::meaning::{Column, Described, meanings, metrics};
 use sim_core::outcome::{Judgement, Measure, Metric, Metrics, Outcome, Verdict};
-use sim_core::protocol::{Contract, Premises};
+use sim_core::protocol::Contract;
 use sim_core::settings::{ConfigError, Field, Origin, Settings, SettingsError, Value};
 use sim_core::setup::Setup;
 use sim_core::simulation::{Entry, Simulation};
+use sim_core::simulation::{Facts, Observed, Watch};
 use sim_core::time::{Duration, Time};
-use sim_core::trace::{StepSink, Struck, Trace};
 use sim_core::workload::{GivenOperation, Workload};
 
 use super::assertions::ASSERTIONS;
@@ -298,6 +298,27 @@ impl Machines {
     }
 
     /// Adds what the kernel cannot know.
+    /// Makes a run, and keeps the evidence that a search asks for. Also returns the number of its events.
+    fn run_in_search(&self, seed: u64) -> (Outcome, u64) {
+        let (outcome, events, system) = self.around((seed, false), |inner| {
+            let observed = inner.observe(seed, Watch::Work);
+            (observed.outcome, observed.events)
+        });
+        if let Some(system) = system {
+            let mut evidence = self.cluster.evidence(&system, &outcome);
+            evidence.real_files = files_of(&system, RealFiles::names);
+            evidence.notes = evidence.notes.iter().map(|note| secrets::masked(note)).collect();
+            for doubt in &mut evidence.doubts {
+                doubt.first = secrets::masked(&doubt.first);
+            }
+            *lock(&self.last_evidence) = evidence;
+            if outcome.verdict > Verdict::Inconclusive {
+                lock(&self.remains).get_or_insert(system);
+            }
+        }
+        (outcome, events)
+    }
+
     fn amend(&self, outcome: &mut Outcome, system: &System) {
         outcome.marks.retain(|(name, _)| *name == DISK.name);
         outcome.marks.extend(self.cluster.marks(&system.run()));
@@ -459,39 +480,34 @@ impl Programs for Machines {
 }
 
 impl Simulation for Machines {
-    fn run(&self, seed: u64) -> Outcome {
-        self.made((seed, false), |inner| (inner.run(seed), ())).0
-    }
-
-    fn run_counted(&self, seed: u64) -> (Outcome, u64) {
-        let (outcome, events, system) = self.around((seed, false), |inner| inner.run_counted(seed));
-        if let Some(system) = system {
-            let mut evidence = self.cluster.evidence(&system, &outcome);
-            evidence.real_files = files_of(&system, RealFiles::names);
-            evidence.notes = evidence.notes.iter().map(|note| secrets::masked(note)).collect();
-            for doubt in &mut evidence.doubts {
-                doubt.first = secrets::masked(&doubt.first);
+    fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed {
+        match watch {
+            Watch::Outcome => self.made((seed, false), |inner| (inner.run(seed), ())).0.into(),
+            Watch::Work | Watch::Milestones => {
+                let (outcome, events) = self.run_in_search(seed);
+                Observed { events, ..outcome.into() }
             }
-            *lock(&self.last_evidence) = evidence;
-            if outcome.verdict > Verdict::Inconclusive {
-                lock(&self.remains).get_or_insert(system);
+            Watch::Contents => {
+                let (outcome, contents) = self.made((seed, false), |inner| {
+                    let observed = inner.observe(seed, Watch::Contents);
+                    (observed.outcome, observed.contents)
+                });
+                Observed { contents, ..outcome.into() }
+            }
+            Watch::Stream(sink) => {
+                let (outcome, trace) = self.made((seed, true), |inner| {
+                    let observed = inner.observe(seed, Watch::Stream(&mut Masking(sink)));
+                    (observed.outcome, observed.trace)
+                });
+                Observed { trace, ..outcome.into() }
+            }
+            // Machines have no report.
+            Watch::Trace | Watch::Report | Watch::Sections => {
+                let (outcome, mut trace) = self.made((seed, true), |inner| inner.trace(seed));
+                trace.steps.iter_mut().for_each(secrets::mask_step);
+                Observed { trace, ..outcome.into() }
             }
         }
-        (outcome, events)
-    }
-
-    fn trace(&self, seed: u64) -> (Outcome, Trace) {
-        let (outcome, mut trace) = self.made((seed, true), |inner| inner.trace(seed));
-        trace.steps.iter_mut().for_each(secrets::mask_step);
-        (outcome, trace)
-    }
-
-    fn stream(&self, seed: u64, sink: &mut dyn StepSink) -> (Outcome, Vec<Struck>) {
-        self.made((seed, true), |inner| inner.stream(seed, &mut Masking(sink)))
-    }
-
-    fn run_with_contents(&self, seed: u64) -> (Outcome, u64) {
-        self.made((seed, false), |inner| inner.run_with_contents(seed))
     }
 
     fn operations(&self, seed: u64) -> Vec<GivenOperation> {
@@ -504,16 +520,16 @@ impl Simulation for Machines {
         Some(self)
     }
 
-    fn is_repeatable(&self) -> bool {
-        IS_ADMITTED.load(Relaxed)
-    }
-
-    fn hands_over(&self) -> bool {
-        true
-    }
-
-    fn slowness(&self) -> u64 {
-        SLOWNESS
+    fn facts(&self) -> Facts {
+        let client = self.cluster.keys.client.as_ref();
+        let (columns, harms, figures): (&[Column], &[Harm], &[Figure]) = match client {
+            _ if self.cluster.job.is_some() => (&ledger::COLUMNS, ledger::HARMS, ledger::FIGURES),
+            Some(client) if client.workload.is_read_back() => (&COLUMNS, LOST_WRITES, &[]),
+            _ => (&COLUMNS, &[], &[]),
+        };
+        let inner = self.inner.facts().of_programs(SLOWNESS);
+        let is_repeatable = IS_ADMITTED.load(Relaxed);
+        Facts { is_repeatable, hands_over: true, columns, harms, figures, ..inner }
     }
 
     fn config(&self) -> &dyn erased_serde::Serialize {
@@ -532,29 +548,8 @@ impl Simulation for Machines {
         self.ask(|inner| inner.contract())
     }
 
-    fn premises(&self) -> Premises {
-        self.inner.premises()
-    }
-
     fn setup(&self) -> &Setup {
         self.inner.setup()
-    }
-
-    fn columns(&self) -> &'static [Column] {
-        if self.cluster.job.is_some() { &ledger::COLUMNS } else { &COLUMNS }
-    }
-
-    fn harms(&self) -> &'static [Harm] {
-        if self.cluster.job.is_some() {
-            return ledger::HARMS;
-        }
-        let is_read_back =
-            self.cluster.keys.client.as_ref().is_some_and(|it| it.workload.is_read_back());
-        if is_read_back { LOST_WRITES } else { &[] }
-    }
-
-    fn figures(&self) -> &'static [Figure] {
-        if self.cluster.job.is_some() { ledger::FIGURES } else { &[] }
     }
 
     fn liveness(&self) -> Vec<&'static str> {
