@@ -250,7 +250,7 @@ fn twice() {
     for retry in ["same", "never"] {
         report(&format!("seconds of overload, with retry = \"{retry}\""), 50, |seconds| {
             run(&format!(
-                "nodes = 1\nduration = '{seconds}s'\nliveness_timeout = '1s'\ndefaults = 7\n\
+                "nodes = 1\nduration = '{seconds}s'\nliveness_timeout = '1s'\n\
                  protocol = {{ kind = 'server', service = '3333us' }}\n[workload]\nrate = '400/s'\n\
                  clients = 2\nclients_at = 'network'\ntimeout = '500s'\nretry = '{retry}'\n"
             ));

@@ -271,7 +271,7 @@ fn no_test_skips_silently() {
 #[test]
 fn only_migrate_knows_the_keys_of_earlier_releases() {
     for (name, source) in sources() {
-        if name.contains("/tests/") || name.starts_with("scenarios/src/migrate") {
+        if name.contains("/tests/") || name.starts_with("scenarios/src/load/migrate") {
             continue;
         }
         let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
@@ -282,7 +282,7 @@ fn only_migrate_knows_the_keys_of_earlier_releases() {
 }
 
 /// Each pass can undo another. A new feature belongs in a typed value, such as a team or a deployment, so this may only fall.
-const PASSES: usize = 44;
+const PASSES: usize = 42;
 
 #[test]
 fn the_loader_gets_no_further_pass() {
@@ -300,6 +300,9 @@ fn no_pass_asks_whether_a_point_is_stored() {
         "load/draft/point.rs",
         "load/draft/team.rs",
         "load/derived.rs",
+        "load/migrate/cases.rs",
+        "load/migrate/defaults.rs",
+        "load/migrate/rules.rs",
         "team/case.rs",
         // These read what a team has written, which a stored run has too.
         "team/calls.rs",
@@ -436,7 +439,7 @@ fn each_key_is_declared_once() {
 }
 
 /// A new fact about a protocol is a field of its `Traits` or its `Description`, so this may only fall.
-const MEMBERS_OF_PROTOCOL: usize = 55;
+const MEMBERS_OF_PROTOCOL: usize = 40;
 
 #[test]
 fn the_trait_of_protocols_gets_no_further_member() {

@@ -46,6 +46,13 @@ impl<T> Batching<T> {
     pub(crate) fn take(&mut self) -> Vec<T> {
         std::mem::take(&mut self.waiting)
     }
+
+    /// Takes back the memory of a batch that was proposed, so that the next one allocates nothing.
+    pub(crate) fn reuse(&mut self, mut batch: Vec<T>) {
+        assert!(self.waiting.is_empty(), "no request comes while a batch is proposed");
+        batch.clear();
+        self.waiting = batch;
+    }
 }
 
 #[cfg(test)]

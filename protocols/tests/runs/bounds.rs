@@ -4,6 +4,7 @@
 use protocols::agreement::voting::{Config as Ballots, Tie, Voting};
 use protocols::problem::decision::Load;
 use protocols::replication::raft::Raft;
+use protocols::replication::{FirstLeader, raft};
 use sim_core::adversary::Strategy;
 use sim_core::experiment::Experiment;
 use sim_core::fault::{Fault, FaultSpec, When};
@@ -70,7 +71,9 @@ fn raft_survives_as_many_crashes_as_it_promises_and_stalls_with_one_more() {
 
 #[test]
 fn raft_promises_nothing_about_liars_and_one_liar_breaks_it() {
-    let raft = experiment::<Raft>(3, Default::default());
+    // The liar must be able to lead.
+    let config = raft::Config { first_leader: FirstLeader::Node(2), ..Default::default() };
+    let raft = experiment::<Raft>(3, config);
     let run = breaks(&corrupt(raft, 1, Strategy::Forge), 0, "validity");
     assert_eq!(run.verdict, Verdict::Unsafe);
 }

@@ -21,7 +21,8 @@ const WAYS: [Sync; 3] = [Sync::State, Sync::Delta, Sync::Operation];
 fn crdt(nodes: u32, data: Type, sync: Sync) -> Experiment<Crdt> {
     let mut setup = Setup::new(nodes, Duration::from_secs(20));
     setup.network.latency = Latency::Uniform(DurationRange::from_millis(1, 30));
-    let config = Config { data, sync, interval: Duration::from_millis(50), ..Config::default() };
+    let interval = Duration::from_millis(50);
+    let config = Config { data, sync, interval, eager: false, ..Config::default() };
     let mut crdt = Experiment::new(config, setup);
     crdt.workload.until = Some(Duration::from_secs(2));
     crdt

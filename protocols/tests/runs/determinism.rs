@@ -68,7 +68,7 @@ fn one_node_more_leaves_the_draws_of_the_others_alone() {
 #[test]
 fn the_fingerprint_of_raft_is_golden() {
     let raft = Experiment::<Raft>::new(Default::default(), stormy(5));
-    expect_test::expect!["ed62863ac6df6f27 b0d6faf03a49b25c e69ebe816942974a"]
+    expect_test::expect!["8ffba2724e7f1b55 87c2a8e64f544f3f 3d7589972a32b935"]
         .assert_eq(&prints(&raft));
 }
 
@@ -76,14 +76,14 @@ fn the_fingerprint_of_raft_is_golden() {
 fn the_fingerprint_of_a_store_over_raft_is_golden() {
     let config = Log { pre_vote: true, reads: Reads::ReadIndex, ..Log::default() };
     let store = Experiment::<Raft<Store>>::new(config, stormy(5));
-    expect_test::expect!["40515a7ac1990abd c22ab676453ddafe bc6b8f9bc8dd3899"]
+    expect_test::expect!["08acde13f7b50f51 f12986c1f43056ba edb2a9d3a6a292fb"]
         .assert_eq(&prints(&store));
 }
 
 #[test]
 fn the_fingerprint_of_a_store_over_pbft_is_golden() {
     let store = Experiment::<Pbft<Store>>::new(Default::default(), stormy(4));
-    expect_test::expect!["04693ce2f7395a04 f3f6bd9cfc98abac be7826d4411d3961"]
+    expect_test::expect!["e2b80f3c0d02cd10 90a4f7f9ce2e2d7c d3c8c3b6b32a4046"]
         .assert_eq(&prints(&store));
 }
 

@@ -2,6 +2,7 @@
 
 use protocols::agreement::voting::{Config as Voting, Form, Voting as Agents};
 use protocols::problem::kv::Load;
+use protocols::replication::FirstLeader;
 use protocols::replication::epaxos::{Config as EpaxosConfig, Epaxos};
 use protocols::replication::paxos::Paxos;
 use protocols::replication::raft::Raft;
@@ -24,14 +25,16 @@ const fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
 }
 
-/// One run of a quiet cluster to its horizon, with `requests` requests evenly spaced.
+/// One run of a quiet cluster, with `requests` requests evenly spaced.
 fn quiet<P: Protocol>(config: P::Config, nodes: u32, requests: u32) -> Outcome {
     let mut setup = Setup::new(nodes, Duration::from_secs(10));
     setup.gst = Gst::Never;
     let mut experiment = Experiment::<P>::new(config, setup);
     experiment.workload.requests = Some(requests);
     experiment.workload.arrivals = Arrivals::Even;
-    experiment.workload.rate = experiment.workload.rate.map(|_| Rate::per_second(50));
+    // The requests always take four seconds, so that the runs are equally long.
+    let rate = Rate::per_second(u64::from(requests).div_ceil(4));
+    experiment.workload.rate = experiment.workload.rate.map(|_| rate);
     experiment.run(1)
 }
 
@@ -180,6 +183,7 @@ fn wan(seeds: u64) -> (Vec<f64>, f64) {
     let config = protocols::replication::raft::Config {
         election_timeout: DurationRange::from_millis(300, 600),
         heartbeat: ms(75),
+        first_leader: FirstLeader::Elected,
         ..Default::default()
     };
     let mut experiment = Experiment::<Raft>::new(config, setup);
@@ -252,6 +256,7 @@ fn split_votes_are_as_frequent_as_the_closed_form_says() {
         let config = protocols::replication::raft::Config {
             election_timeout: DurationRange::from_millis(1000, 1100),
             heartbeat: ms(100),
+            first_leader: FirstLeader::Elected,
             ..Default::default()
         };
         let mut experiment = Experiment::<Raft>::new(config, setup);

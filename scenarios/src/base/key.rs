@@ -103,7 +103,7 @@ keys! {
     COST = "cost": CostSpec, Timing;
     CURVE = "curve": Json, Curve;
     /// With 7, missing keys have the defaults that a file in the long form had up to 0.1.9. New files do not need it.
-    DEFAULTS = "defaults": u32, System;
+    DEFAULTS = "defaults": u64, System;
     /// Maximum delay of a message that is sent after GST.
     DELTA = "delta": Duration, System;
     /// Disks of the nodes.
@@ -190,7 +190,7 @@ keys! {
     EAGER = "protocol.eager": bool;
     ELECTION_TIMEOUT = "protocol.election_timeout": String;
     FILES = "protocol.files": Json;
-    FIRST_LEADER = "protocol.first_leader": u64;
+    FIRST_LEADER = "protocol.first_leader": Json;
     FLUSH = "protocol.flush": String;
     FLUSH_EVERY = "protocol.flush_every": Duration;
     FOLDER = "protocol.folder": String;

@@ -19,7 +19,7 @@ use self::Pass::{Always, IfFresh};
 use crate::base::diagnostic::{Diagnostic, draw};
 use crate::base::error::Error;
 use crate::base::sources::Sources;
-use crate::migrate;
+use crate::load::migrate;
 
 /// The passes over each file. A file that it extends goes through the whole list first.
 const FILE: &[fn(&mut Draft<file::Context<'_>>) -> Step] = &[

@@ -70,7 +70,7 @@ mod tests {
     fn a_timeout_below_a_round_trip_is_told() {
         let told = |latency: &str| {
             let text = format!(
-                "horizon = \"5s\"\nprotocol = {{ kind = \"raft\", nodes = 3 }}\nnetwork.latency = \"{latency}\"\n"
+                "horizon = \"5s\"\nprotocol = {{ kind = \"raft\", nodes = 3, election_timeout = \"150ms..300ms\" }}\nnetwork.latency = \"{latency}\"\n"
             );
             notes(&of_text("raft.toml", &text).expect("a scenario").points)
         };

@@ -27,6 +27,7 @@ pub(crate) mod dropped;
 pub(crate) mod derived;
 pub(crate) mod placement;
 pub(crate) mod draft;
+pub(crate) mod migrate;
 pub(crate) mod layers;
 pub(crate) mod template;
 pub(crate) mod need;

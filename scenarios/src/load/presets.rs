@@ -135,7 +135,8 @@ mod tests {
                     toml::from_str(preset.settings).expect("TOML");
                 let all = resolved("");
                 for (key, value) in &known {
-                    assert_eq!(&all[key], value, "{} {key}", preset.name);
+                    let is_same_number = value.is_number() && all[key].as_f64() == value.as_f64();
+                    assert!(is_same_number || all[key] == *value, "{} {key}", preset.name);
                 }
                 let timeout = ["heartbeat", "sync", "retransmit", "view_change_timeout"]
                     .into_iter()

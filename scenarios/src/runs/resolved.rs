@@ -202,7 +202,8 @@ pub(crate) fn scenarios(
 fn stored_scenario(dir: &Path, stem: &str, recorded: Recorded) -> Option<Scenario> {
     let path = dir.join(format!("{stem}{RESOLVED}"));
     let text = crate::load::moved::opened_from(&path, &fs::read_to_string(&path).ok()?);
-    let (shown, text) = (path.display().to_string(), crate::migrate::rules::stored_text(&text));
+    let (shown, text) =
+        (path.display().to_string(), crate::load::migrate::rules::stored_text(&text));
     let found = Found { shown, stem: recorded.name.clone(), text, folder: None };
 
     let recorded = Recorded { files: vec![found], ..recorded };

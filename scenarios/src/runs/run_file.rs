@@ -28,10 +28,10 @@ use sim_core::trace::{EventKind, Trace};
 pub(crate) use self::chain::Chain;
 use crate::base::error::Error;
 use crate::base::overwrite::Output;
+use crate::load::migrate::rules::stored_text;
 use crate::load::moved;
 use crate::load::point::Point;
 use crate::load::scenario::{self, Scenario, resolved_point};
-use crate::migrate::rules::stored_text;
 use crate::runs::results::ENGINE;
 use crate::runs::table::{assumptions, class_word};
 

@@ -226,7 +226,8 @@ pub(super) fn choose_step(case: &mut Case<'_>) {
     if entry.problem != "replicated_data" {
         case.assume("workload.keys", &json!(1), "one shared value");
     }
-    if step == "lock" {
+    // Only these stores have locks; the others refuse the step.
+    if step == "lock" && entry.problem == "kv" {
         assume_timeout(case, ("workload.lock_timeout", "a lock expires"), slowest_call(case.root));
     }
 }

@@ -29,6 +29,11 @@ pub(crate) fn read(root: &Settings) -> Providers {
     serde_json::from_value(own.collect()).unwrap_or_default()
 }
 
+/// Whether a provider can delay or refuse calls.
+pub(crate) fn apply(root: &Settings) -> bool {
+    read(root).apply()
+}
+
 /// By when every agent has tried its provider again after an outage; zero without one.
 pub(crate) fn resumption(root: &Settings) -> Duration {
     /// By this retry, pauses have stopped growing.
@@ -213,13 +218,6 @@ fn refuse_other_loads(providers: &Providers, case: &mut Case<'_>) {
     if let Some(path) = timed_load(case).or(case.seats.is_cascade.then_some(super::panel::PANEL)) {
         let title = "a provider cannot delay calls whose times this setting fixes";
         case.refuse(path, title, "remove this, or the rate limit, the outage and the backoff");
-    } else if workload(case).is_some_and(|it| it.rate.is_some()) && case.is_stored {
-        let title = "a provider cannot delay calls at a fixed rate";
-        case.refuse(
-            "workload",
-            title,
-            "add think = \"0s\", so that each agent makes one call at a time",
-        );
     }
     if providers.call_backoff.is_some_and(|pause| pause < Providers::SHORTEST_BACKOFF) {
         let label =

@@ -267,7 +267,7 @@ fn logs_of_inspect_need_no_mapping() {
 }
 
 #[test]
-fn copies_that_a_release_stored_are_read_as_it_read_them() {
+fn copies_that_a_release_stored_are_read() {
     let desk = Desk::new("answers-released");
     desk.put("old.csv", "question,category,truth,a,b\n1,x,18,18.0,N/A\n");
     expect(&desk, "old.csv", ("a", 1), "2 recorded agents");
@@ -277,9 +277,7 @@ fn copies_that_a_release_stored_are_read_as_it_read_them() {
     std::fs::remove_dir_all(desk.path("results/latest/parts")).expect("the runs");
     std::fs::remove_file(desk.path("results/latest/scenario.resolved.toml")).expect("the table");
     let (table, _) = screen(&desk, "sweep --resume results/latest");
-    for agent in ["category", "a", "b"] {
-        assert_eq!(row(&table, agent), [0.0, 1.0, 0.0], "{table}");
-    }
+    assert_eq!([row(&table, "a"), row(&table, "b")], [[1.0, 0.0, 0.0], [0.0, 0.0, 1.0]], "{table}");
 }
 
 #[test]

@@ -25,7 +25,7 @@ fn an_operation_takes_the_hops_that_its_protocol_needs() {
         let tables = protocols.iter().map(|(kind, nodes, more)| {
             format!("[[protocol]]\nkind = \"{kind}\"\nnodes = {nodes}\n{more}\n")
         });
-        let rest = "horizon = \"10s\"\nnetwork.latency = \"3ms\"\nsweep.seeds = \"0..2\"\n\
+        let rest = "defaults = 7\nhorizon = \"10s\"\nnetwork.latency = \"3ms\"\nsweep.seeds = \"0..2\"\n\
                     workload = { rate = \"20/s\", start = \"1s\" }\n";
         let all = runs(&desk, &(rest.to_owned() + &tables.collect::<String>()));
         let of = |run: &BTreeMap<String, String>| {
@@ -97,8 +97,5 @@ fn a_node_without_a_region_and_a_pair_without_a_round_trip_are_named() {
         desk.put("clients.toml", REGIONS.replace(from, to));
         let said = desk.synod(&["run", "clients.toml"]).exits(3);
         assert!(said.err.contains(says), "{}", said.err);
-        // The first release ran such scenarios.
-        desk.put("clients.toml", format!("defaults = 1\n{}", REGIONS.replace(from, to)));
-        desk.synod(&["explain", "clients.toml"]).exits(0);
     }
 }

@@ -24,6 +24,10 @@ fn row(said: &Said, metric: &str, stat: &str) -> Json {
 #[test]
 fn a_network_a_fifth_slower_makes_a_fifth_slower_decisions() {
     let desk = desk("slower");
+    // Only the network takes time.
+    for file in ["vote.toml", "slow.toml"] {
+        desk.put(file, format!("sync = '0s'\nmessage_cost = '0s'\n{}", desk.text(file)));
+    }
     let arguments =
         ["compare", "vote.toml", "slow.toml", "--seeds", "0..100", "--format", "json", "-o", "out"];
     let said = desk.synod(&arguments).exits(0);
@@ -142,7 +146,7 @@ fn sides_without_pairs_are_refused() {
 
 /// Ten agents vote, each right three times in four, by two rules.
 const RULES: &str = "horizon = \"20s\"\n[protocol]\nkind = \"voting\"\nnodes = 10\n\
-     tie = \"first\"\n[workload]\noptions = [\"merge\", \"rework\", \"reject\"]\n\
+     tie = \"first\"\nfilling = \"absolute\"\n[workload]\noptions = [\"merge\", \"rework\", \"reject\"]\n\
      truth = { competence = [\"75%\"] }\n\
      [sweep]\nover.\"protocol.rule\" = [\"plurality\", \"approval\"]\n";
 

@@ -13,11 +13,6 @@ fn run(text: &str, seed: u64) -> Outcome {
     scenario.points[0].simulation.run(seed)
 }
 
-/// The same under the rules of the third release.
-fn run_as_released(text: &str, seed: u64) -> Outcome {
-    run(&format!("edition = 3\n{text}"), seed)
-}
-
 /// The same with a planted bug.
 fn run_with_bug(bug: &str, text: &str, seed: u64) -> Outcome {
     run(&format!("bug = '{bug}'\n{text}"), seed)
@@ -88,10 +83,6 @@ fn a_torn_record_takes_no_node_out() {
             run.verdict != Verdict::Pass
                 || value(&run, "ops_refused_count") + value(&run, "undecided_nodes_count") > 0.0
         };
-        assert!(
-            (0..5).any(|seed| fails(run_as_released(&text, seed))),
-            "nothing is torn in {text}"
-        );
         assert!(!(0..5).any(|seed| fails(run(&text, seed))), "{text}");
     }
 }
@@ -243,7 +234,6 @@ fn start_up_is_no_outage() {
         "PASS: safety",
     );
     let cold = "defaults = 7\nprotocol = { kind = \"raft\", like = \"consul\" }\nnodes = 3\nrate = \"20/s\"\nduration = \"40s\"\n";
-    assert!(value(&run_as_released(cold, 0), "unavailable_ms") > 1_000.0);
     assert!(value(&run(cold, 0), "unavailable_ms") < 1_000.0);
     // A fault during the start-up counts from when it strikes.
     let struck = format!(
@@ -440,19 +430,10 @@ const STALE: &str = "protocol = { kind = \"quorum-store\", read_quorum = 1, writ
 
 #[test]
 fn a_violation_does_not_end_the_run() {
-    let (whole, cut) = (run(STALE, 2), run_as_released(STALE, 2));
-    assert_eq!((whole.verdict, &whole.reason, whole.is_cut), (cut.verdict, &cut.reason, false));
-    assert_eq!(whole.first_violation(), cut.first_violation());
-    assert!(
-        whole.verdict == Verdict::Unsafe && value(&whole, "ops_count") > value(&cut, "ops_count")
-    );
-    let judged = |run: &Outcome| {
-        run.properties
-            .iter()
-            .filter(|it| it.judgement == sim_core::outcome::Judgement::Kept)
-            .count()
-    };
-    assert!(judged(&whole) > judged(&cut));
+    let whole = run(STALE, 2);
+    assert_eq!((whole.verdict, whole.is_cut), (Verdict::Unsafe, false));
+    let kept = sim_core::outcome::Judgement::Kept;
+    assert!(whole.properties.iter().any(|it| it.property == "termination" && it.judgement == kept));
 }
 
 #[test]
@@ -558,7 +539,6 @@ fn only_a_majority_can_be_overruled() {
     let text = "nodes = 25\nprotocol = { kind = \"voting\", rule = \"copeland\" }\n\
                 workload = { impartial = true, options = [\"a\", \"b\", \"c\", \"d\"] }\n";
     let is_flipped = |run: Outcome| measure(&run, "flipped_ratio") == Measure::Value(1.0);
-    assert!((0..20).any(|seed| is_flipped(run_as_released(text, seed))));
     assert!(!(0..20).any(|seed| is_flipped(run(text, seed))));
 }
 
@@ -567,17 +547,13 @@ fn crashes_after_the_outcome_are_counted() {
     let text = "protocol = { kind = \"plumtree\", nodes = 60, active_view = 4, shuffle = \"2s\" }\nhorizon = \"20s\"\n\
                 workload = { rate = \"2/s\", until = \"2s\" }\n\
                 fault = [{ at = \"8s\", kind = \"crash\", target = \"6 random\", restart_after = \"3s\" }]\n";
-    assert_eq!(
-        [run_as_released(text, 0), run(text, 0)].map(|run| value(&run, "crashes_count")),
-        [0.0, 6.0]
-    );
+    assert_eq!(value(&run(text, 0), "crashes_count"), 6.0);
 }
 
 #[test]
 fn a_single_copy_on_a_crashed_disk_is_not_lost() {
     let text = "protocol = { kind = \"quorum-store\", copies = 1, read_quorum = 1, write_quorum = 1 }\nnodes = 3\n\
                 fault = [{ kind = \"crash\", target = 1 }]\n";
-    assert!((0..10).any(|seed| run_as_released(text, seed).verdict == Verdict::Unsafe));
     assert!((0..10).all(|seed| run(text, seed).verdict != Verdict::Unsafe));
 }
 
@@ -587,23 +563,6 @@ fn every_command_prints_json_when_asked() {
     desk.put("long.toml", "[protocol]\nkind = \"raft\"\nnodes = 3\n");
     assert_eq!(json(&desk, "fmt long.toml --check")["schema"], "synod.fmt/1");
     assert_eq!(json(&desk, "explain outage")["schema"], "synod.meaning/1");
-}
-
-/// The numbers of events with the bug are those of the third release's own program.
-#[test]
-fn fixed_stalls_stay_fixed_under_old_rules() {
-    let tendermint =
-        "protocol = 'tendermint'\nfault = 'reactive'\nnodes = 4\nloss = '20%'\nrate = '10/s'";
-    let mysticeti = "protocol = 'mysticeti'\nfault = 'chaos'";
-    for (bug, text, seed, events) in [("T03", tendermint, 9, 10_446), ("D07", mysticeti, 4, 91_857)]
-    {
-        assert_eq!(
-            run_with_bug(bug, &format!("edition = 3\n{text}"), seed).events,
-            events,
-            "{text}"
-        );
-        assert_ne!(run_as_released(text, seed).events, events, "the fix has no effect on {text}");
-    }
 }
 
 #[test]

@@ -155,13 +155,12 @@ fn the_screen_says_what_a_topology_sets() {
 }
 
 #[test]
-fn a_stored_sweep_reads_its_copies_as_it_did() {
+fn a_link_in_a_file_has_its_delay_and_its_loss() {
     let desk = Desk::new("stored-reading");
     desk.put("links.csv", "from,to,delay_ms,loss\na,b,5,20%\nb,a,9,\nb,c,1,\n");
     desk.put("s.toml", "protocol = 'raft'\nnetwork.topology = 'links.csv'\n");
     desk.says("explain s.toml", 0, "link[1].latency = \"9ms\"");
     assert!(metric(&desk, "run s.toml", "msgs_lost_count") > 0.0);
-    assert_eq!(metric(&desk, "run s.toml --set corrections=[]", "msgs_lost_count"), 0.0);
 }
 
 #[test]

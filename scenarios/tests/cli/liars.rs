@@ -80,8 +80,7 @@ fn written_and_saved_victims_stay() {
     };
     assert_eq!(against(""), json!(["n2"]));
     assert_eq!(against("adversary.against = 'n0'"), json!(["n0"]));
-    // A saved case names these defaults, and a stored run its corrections.
-    assert!(against("defaults = 7").is_null() && against("corrections = []").is_null());
+    assert_eq!(against("defaults = 7"), json!(["odd"]));
 }
 
 #[test]

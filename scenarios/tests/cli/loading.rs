@@ -4,7 +4,6 @@ use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
 use crate::driver::Desk;
-use crate::outputs::flat;
 
 fn json(desk: &Desk, line: &str) -> Json {
     let words: Vec<&str> = line.split(' ').chain(["--format", "json"]).collect();
@@ -72,19 +71,15 @@ fn ambiguous_names_follow_one_rule() {
 }
 
 #[test]
-fn long_form_says_which_defaults_it_has() {
+fn both_forms_have_the_same_defaults() {
     let desk = Desk::new("which_defaults");
     let long = "duration = \"10s\"\n[protocol]\nkind = \"raft\"\nnodes = 5\n";
     desk.put("long.toml", long);
     desk.put("pinned.toml", format!("defaults = 8\n{long}"));
     desk.put("short.toml", "protocol = \"raft\"\nnodes = 5\nduration = \"10s\"\n");
-    let screen = |file| flat(&desk.synod(&[file, "--quick", "--no-figures"]).exits(0).out);
-    assert!(
-        screen("long.toml").contains("assumed defaults = 7, since `nodes` stands under [protocol]")
-    );
-    assert!(!screen("short.toml").contains("defaults ="));
     let fingerprint = |file| json(&desk, &format!("run {file}"))["trace_hash"].clone();
     assert!(fingerprint("short.toml").is_string());
+    assert_eq!(fingerprint("long.toml"), fingerprint("short.toml"));
     assert_eq!(fingerprint("pinned.toml"), fingerprint("short.toml"));
 }
 
@@ -130,31 +125,6 @@ fn every_label_can_be_typed() {
     }
 }
 
-#[test]
-fn edition_is_stored_but_not_kept() {
-    let desk = Desk::new("editions");
-    let edition = |more: &str| {
-        let explained = json(&desk, &format!("explain protocol:raft{more}"));
-        let mut settings = explained["settings"].as_array().expect("settings").iter();
-        settings.find(|it| it["path"] == "edition").map(|it| it["value"].clone())
-    };
-    assert_eq!(edition(""), Some(4.into()));
-    // The third edition is written as its release wrote it: without the key.
-    assert_eq!([edition(" edition=3"), edition(" --set corrections=[]")], [None, None]);
-    desk.says("run raft edition=9", 3, "a later one needs a later release");
-
-    desk.synod(&["raft", "crash=3", "--seeds", "0..1", "--no-figures"]).exits(11);
-    desk.synod(&["shrink", "results/latest", "--run", "0", "--tries", "5", "-o", "small.toml"])
-        .exits(0);
-    let kept = desk.text("small.toml");
-    assert!(
-        kept.contains("\ndefaults = ")
-            && !kept.contains("edition")
-            && !kept.contains("corrections"),
-        "{kept}"
-    );
-}
-
 const OPEN_VOTE: &str = r#"
 protocol = "voting"
 nodes = 4
@@ -188,7 +158,6 @@ fn copeland_always_elects_a_condorcet_winner() {
     let copeland = mean("rule=copeland");
     assert_eq!((&copeland["metric"], &copeland["value"]), (&"condorcet_ratio".into(), &1.0.into()));
     assert!(mean("rule=plurality")["value"].as_f64() < Some(0.9));
-    assert_ne!(mean("rule=copeland edition=3")["metric"], "condorcet_ratio");
 }
 
 #[test]

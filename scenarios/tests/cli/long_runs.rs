@@ -25,7 +25,6 @@ fn the_limit_on_events_follows_from_the_question_unless_it_is_written() {
     assert!(raft("rate = '1000/s'") > raft("rate = '10/s'"));
     assert!(raft("nodes = 50") > raft("nodes = 5"));
     assert_eq!(raft("limits.events = 5000"), 5_000);
-    assert_eq!(raft("edition = 3"), 2_000_000);
     assert_eq!(limit("protocol = 'raft'"), 2_000_000);
 }
 

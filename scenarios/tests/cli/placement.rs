@@ -201,7 +201,7 @@ fn a_stored_run_keeps_its_clients() {
 #[test]
 fn a_case_that_an_earlier_release_kept_keeps_its_clients() {
     let desk = Desk::new("placement-kept");
-    let case = "protocol = 'quorum-store'\nnodes = 3\n[[fault]]\nkind = 'partition'\ntarget = 'n0'\nfor = '1s'\n";
+    let case = "protocol = 'quorum-store'\nnodes = 3\nduration = '9s'\n[[fault]]\nkind = 'partition'\ntarget = 'n0'\nfor = '1s'\n";
     for (version, rule) in [("0.1.6", "larger-side"), ("0.1.7", "beside-nodes")] {
         desk.put("kept.toml", format!("# Shrunk from store, seed 1 (synod {version}).\n{case}"));
         desk.says("explain kept.toml", 0, &format!("workload.client_placement = \"{rule}\""));

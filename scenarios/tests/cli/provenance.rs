@@ -106,8 +106,8 @@ fn both_forms_have_the_same_defaults() {
 fn the_earlier_defaults_are_written_out() {
     let old = point("defaults = 7\nhorizon = '5s'\nprotocol = { kind = 'raft', nodes = 5 }");
     let explicit = point(
-        "protocol = 'raft'\nnodes = 5\nduration = '5s'\nlatency = '1ms'\nsync = '0s'\nmessage_cost = '0s'\n\
-         batch = 1\nfirst_leader = 'elected'\nnetwork.fifo = false",
+        "protocol = { kind = 'raft', first_leader = 'elected' }\nnodes = 5\nduration = '5s'\nlatency = '1ms'\nsync = '0s'\nmessage_cost = '0s'\n\
+         batch = 1\nnetwork.fifo = false",
     );
     assert_eq!(old.resolved(), explicit.resolved());
     assert_eq!(old.resolved()["protocol"]["first_leader"], json!("elected"));

@@ -112,14 +112,12 @@ fn an_outage_without_a_time_begins_after_the_load() {
 }
 
 #[test]
-fn the_fixed_rate_of_earlier_defaults_is_refused() {
+fn a_limit_acts_under_earlier_defaults_too() {
     let desk = Desk::new("providers-rate");
     let file = "defaults = 1\nhorizon = '12s'\nprotocol = { kind = 'raft', nodes = 3 }\n\
                 [workload]\nthinking = ['20ms']\nrate_limit = '1/s'\n";
     desk.put("open.toml", file);
-    desk.says("run open.toml", 3, "add think = \"0s\"");
-    desk.put("closed.toml", format!("{file}think = '0s'"));
-    assert!(mean(&desk, "closed.toml seeds=2", "failed_calls_count") > 0.0);
+    assert!(mean(&desk, "open.toml seeds=2", "failed_calls_count") > 0.0);
 }
 
 #[test]

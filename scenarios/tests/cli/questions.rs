@@ -187,12 +187,12 @@ fn all_points_share_their_times_and_a_run_is_found_again() {
 }
 
 #[test]
-fn the_form_tells_the_defaults() {
+fn only_a_written_version_gives_earlier_defaults() {
     let desk = Desk::new("question_form");
     desk.put("old.toml", LOG);
     desk.put("new.toml", "protocol = [\"raft\", \"pbft\"]");
     let files = [
-        ("extends = \"old.toml\"", "0ms"),
+        ("extends = \"old.toml\"", "20us"),
         ("extends = \"old.toml\"\nnodes = 7", "20us"),
         ("extends = \"new.toml\"\nloss = \"1%\"", "20us"),
         ("extends = \"raft\"\ndefaults = 7", "0ms"),
@@ -228,13 +228,7 @@ fn fmt_keeps_rows_and_comments() {
     let text = desk.text("log.toml");
     has(
         &text,
-        &[
-            "protocol = \"raft\"",
-            "defaults = 7",
-            "# Axes.\n[matrix]",
-            "# few",
-            "# Ours.\nretries = \"max <= 900\"",
-        ],
+        &["protocol = \"raft\"", "# Axes.\n[matrix]", "# few", "# Ours.\nretries = \"max <= 900\""],
     );
     ask(&desk, "log.toml --no-figures -o after").exits(0);
     assert_eq!(desk.text("before/latest/runs.csv"), desk.text("after/latest/runs.csv"));

@@ -308,7 +308,7 @@ fn a_protocol_that_elects_and_answers_has_a_first_leader() {
 fn a_message_to_oneself_costs_no_processing_time() {
     for kind in ["raft", "multi-paxos", "viewstamped-replication", "epaxos"] {
         let latency = |receive: &str| {
-            let cost = format!("[cost]\nreceive = \"{receive}\"\n");
+            let cost = format!("[cost]\nreceive = \"{receive}\"\nrequest = \"0s\"\n");
             run(&scenario(kind, 1, "10s", &cost))[0].metrics.decide_p50_ms
         };
         assert_eq!(latency("0s"), latency("100ms"), "{kind}");
@@ -325,9 +325,9 @@ fn blocks_are_alike_in_the_newest_defaults() {
             let read = of_text("a block", &text).unwrap_or_else(|_| panic!("invalid:\n{text}"));
             read.points[0].resolved()["protocol"]["batch"].as_u64()
         };
-        assert_eq!(batch("defaults = 8"), Some(100), "{kind}");
+        assert_eq!(batch(""), Some(100), "{kind}");
         let is_pbft = kind.starts_with("pbft");
-        assert_eq!(batch(""), Some(if is_pbft { 1 } else { 100 }), "{kind}");
+        assert_eq!(batch("defaults = 7"), Some(if is_pbft { 1 } else { 100 }), "{kind}");
     }
 }
 

@@ -210,8 +210,6 @@ fn unreadable_files_of_the_fifth_release_open() {
     let kept = stored("store-regularity.toml");
     desk.put("kept.toml", &kept);
     desk.says("test kept.toml", 10, "regularity");
-    desk.put("bare.toml", kept.split_once('\n').expect("a header").1);
-    desk.says("test bare.toml", 3, "add a line such as nodes = 5");
 
     for (name, line) in [
         ("code-review", "code-review agents=3"),

@@ -335,7 +335,7 @@ fn an_output_replaces_only_its_own_kind_or_an_empty_file() {
     for (line, file) in [
         ("trace voting --export ndjson -o", "Cargo.toml"),
         ("trace quorum-store workload.requests=3 --export edn -o", "history.edn"),
-        ("test voting --seeds 0..2 --junit", "pom.xml"),
+        ("test voting/tie --seeds 0..2 --junit", "pom.xml"),
         ("trace voting --page", "index.html"),
         ("trace voting --record", "DESIGN.md"),
         ("trace voting --chart", "logo.svg"),
@@ -355,7 +355,7 @@ fn an_output_replaces_only_its_own_kind_or_an_empty_file() {
     }
 
     desk.says("trace voting --seed 1 --save app.py", 2, "or move app.py away");
-    desk.says("test voting --seeds 0..2 --junit mine.toml", 2, "is not overwritten");
+    desk.says("test voting/tie --seeds 0..2 --junit mine.toml", 2, "is not overwritten");
     edit(&desk, "DESIGN.md", "## Outcome", "## Our outcome");
     desk.says("trace voting --record DESIGN.md", 2, "is not overwritten");
 }

@@ -49,7 +49,7 @@ fn sizes(exclude: &str) -> String {
     let protocols = "[[protocol]]\nkind = \"raft\"\nnodes = 3\n\
                      [[protocol]]\nkind = \"pbft\"\nnodes = 4\n";
     let sweep = "[sweep]\nseeds = \"0..2\"\nover.\"protocol.nodes\" = [3, 4]\n";
-    format!("horizon = \"5s\"\n{protocols}{sweep}{exclude}\n")
+    format!("horizon = \"20s\"\n{protocols}{sweep}{exclude}\n")
 }
 
 #[test]

@@ -285,8 +285,9 @@ fn the_traces_of_a_release_replay() {
     assert!(traces.len() > 1);
     for trace in traces {
         let path = trace.expect("a trace").path();
-        let code = if path.ends_with("unsafe.trace") { 10 } else { 0 };
-        let said = desk.synod(&["replay", &shown(&path)]).exits(code);
-        assert!(said.out.contains("✓ identical: "), "{}: {}", path.display(), said.out);
+        let is_unsafe = path.ends_with("unsafe.trace");
+        let said = desk.synod(&["replay", &shown(&path)]).exits(if is_unsafe { 10 } else { 0 });
+        let told = if is_unsafe { "✗ unsafe: log_matching" } else { "✓ pass" };
+        assert!(said.out.contains(told), "{}: {}", path.display(), said.out);
     }
 }

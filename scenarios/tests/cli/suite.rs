@@ -44,15 +44,15 @@ fn a_suite_has_a_line_for_each_scenario_and_a_place_for_each_failure() {
         ✗ late  1 point × seeds 0..20  T s
             Latency: median T ms, worst of 20 runs T ms.
             ✗ cases/deep/late.toml:16  p50 latency ≤ 1 ms in each run, but it is T ms
-                seed 5  synod trace cases/deep/late.toml --seed 5
+                seed 12  synod trace cases/deep/late.toml --seed 12
         ✓ good  1 point × seeds 0..20  T s
             Latency: median T ms, worst of 20 runs T ms.
 
-        next     synod trace cases/deep/late.toml --seed 5
+        next     synod trace cases/deep/late.toml --seed 12
         1 passed, 1 failed, 0 inconclusive  (exit 12)"#]]
     .assert_eq(&timeless(&said.out));
     assert!(!desk.path("results").exists(), "nothing is kept unless it is asked for");
-    desk.verbose(&["trace", "cases/deep/late.toml", "--seed", "5"]).exits(0);
+    desk.verbose(&["trace", "cases/deep/late.toml", "--seed", "12"]).exits(0);
     desk.verbose(&["test", "cases", "--seeds", "0..20", "--no-fail", "-o", "kept"]).exits(0);
     assert_eq!(desk.text("kept/latest/runs.csv").lines().count(), 21);
     assert!(desk.path("kept/late").is_dir() && desk.path("kept/good").is_dir());
@@ -111,7 +111,7 @@ fn junit_is_read_back_by_an_xml_reader() {
     let failures = all("failure");
     let told = failures[0].text().expect("words");
     assert!(told.contains("expected at cases/deep/late.toml:16"), "{told}");
-    assert!(told.contains("synod trace cases/deep/late.toml --seed 5"), "{told}");
+    assert!(told.contains("synod trace cases/deep/late.toml --seed 12"), "{told}");
     assert_eq!(failures[0].attribute("type"), Some("threshold"));
     assert!(all("system-out")[0].text().expect("the scenario").contains("max = \"1ms\""));
 }
@@ -133,7 +133,7 @@ fn github_is_told_at_the_line_and_in_the_summary() {
     assert!(summary.starts_with("what another step wrote\n### synod\n"), "{summary}");
     assert!(summary.contains("| ✅ | good | 1 | 20 |"), "{summary}");
     assert!(summary.contains("```mermaid\nsequenceDiagram\n"), "{summary}");
-    assert!(summary.contains("$ synod trace cases/deep/late.toml --seed 5"), "{summary}");
+    assert!(summary.contains("$ synod trace cases/deep/late.toml --seed 12"), "{summary}");
     // Without the variable there is no summary, and nothing else changes.
     let output = desk.command(&arguments).env_remove("GITHUB_STEP_SUMMARY").output();
     assert_eq!(output.expect("the program").status.code(), Some(12));
@@ -161,7 +161,7 @@ fn a_profile_is_laid_over_those_that_have_it_and_some_must() {
         assert!(said.out.contains(part), "{part} is missing:\n{}", said.out);
     }
     // Whoever has the profile is shown under it.
-    assert!(said.out.contains("late.toml --seed 2 --profile short"), "{}", said.out);
+    assert!(said.out.contains("late.toml --seed 0 --profile short"), "{}", said.out);
     for (name, has) in [("late", true), ("good", false)] {
         let folder = std::fs::read_dir(desk.path("kept").join(name)).expect("a folder").next();
         let manifest = folder.expect("a sweep").expect("an entry").path().join("manifest.json");

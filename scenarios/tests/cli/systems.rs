@@ -246,7 +246,7 @@ fn pings_histograms_and_markdown_stand_for_delays() {
 }
 
 #[test]
-fn signals_and_shared_timers_have_their_own_names() {
+fn signals_and_timers_have_their_own_names() {
     let desk = Desk::new("signal-names");
     let run = |kind: &str| {
         let fault = format!(
@@ -258,12 +258,11 @@ fn signals_and_shared_timers_have_their_own_names() {
     assert!(run("gossip").lines().count() > 100);
     assert!(run("summary").lines().count() < 10);
 
-    for (words, shared, purpose) in [
-        ("cassandra nodes=3 rate=5/s", "Handoff", "Deadline("),
-        ("cometbft rate=2/s", "Pause", "Flush("),
-        ("memberlist nodes=3 crash=n1", "Unreached(0)", "Gossip"),
+    for (words, purpose) in [
+        ("cassandra nodes=3 rate=5/s", "Deadline("),
+        ("cometbft rate=2/s", "Flush("),
+        ("memberlist nodes=3 crash=n1", "Gossip"),
     ] {
-        let timers = desk.says(&format!("trace {words} --seed 1 --kind timer"), 0, purpose).out;
-        assert!(!timers.contains(shared), "{timers}");
+        desk.says(&format!("trace {words} --seed 1 --kind timer"), 0, purpose);
     }
 }

@@ -66,7 +66,7 @@ fn a_cut_has_two_sides_and_a_node_one_place() {
             "[[fault]]\nat = \"1ms\"\nkind = \"one-way\"\nfrom = \"n0\"\nto = \"n0\"",
             "n0 is on both sides of this partition",
         ),
-        ("[network.regions]\na = [\"n0\"]\nb = [\"n0\"]", "but can be in only one"),
+        ("[network.regions]\neu = [\"n0\"]\nus = [\"n0\"]", "but can be in only one"),
         ("[network.regions]\n\"a\\u202eb\" = [\"n0\"]", "up to 64 letters"),
         ("[network.regions]\n\"<script>\" = [\"n0\"]", "up to 64 letters"),
         ("[network.regions]\n\"\" = [\"n0\"]", "up to 64 letters"),

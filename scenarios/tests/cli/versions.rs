@@ -61,14 +61,9 @@ fn kept_test_of_a_fixed_bug_passes() {
         let lines = kept.lines().filter(|line| !starts.iter().any(|it| line.starts_with(it)));
         lines.map(|line| format!("{line}\n")).collect()
     };
-    for (text, is_old) in [
-        (kept.clone(), true),
-        (without(&["corrections"]), false),
-        (without(&["corrections", "#"]), false),
-    ] {
+    for text in [kept.clone(), without(&["corrections"]), without(&["corrections", "#"])] {
         desk.put("kept.toml", format!("{text}\n"));
-        let said = desk.says("test kept.toml", 0, "");
-        assert_eq!(said.err.contains(OLD_RULES), is_old, "{said:?}");
+        desk.says("test kept.toml", 0, "");
         desk.says("test kept.toml bug=R25", 10, "FAIL: safety violated");
     }
 }
@@ -194,12 +189,7 @@ fn merge_uses_the_stored_rows() {
     assert!(contents(&today) == before);
 
     desk.says(&format!("sweep {SWEEP} --shard 1/2 -o new-1"), 0, "");
-    desk.says(
-        "merge part-0 new-1 -o mixed --no-figures",
-        0,
-        &format!("versions of Synod: 0.1.0, {ENGINE}"),
-    );
-    desk.says("merge part-0 part-1 new-1 -o twice --no-figures", 125, "the folders of one version");
+    desk.says("merge part-0 new-1 -o mixed --no-figures", 2, "are not shards of one sweep");
 }
 
 #[test]

@@ -167,6 +167,10 @@ fn synod(folder: &Path, arguments: &[&str]) {
 #[test]
 fn no_trace_brings_its_reader_down() {
     let folder = folder("trace");
+    // The trace of another build would not be overwritten.
+    for file in ["raft.trace", "vote.trace"] {
+        fs::write(folder.join(file), "").expect("an empty file");
+    }
     let short = ["--set", "horizon=1200ms", "--save", "raft.trace"];
     synod(&folder, &[&["trace", "raft/steady"][..], &short].concat());
     synod(&folder, &["trace", "voting/tie", "--save", "vote.trace"]);

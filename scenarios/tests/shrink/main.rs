@@ -119,9 +119,8 @@ fn of_a_planted_bug_few_strikes_are_left_and_a_short_trace() {
 /// Nothing is drawn in what was written down, and the run is the same to everybody in it.
 #[test]
 fn a_schedule_written_down_strikes_as_it_did_when_it_was_drawn() {
-    // Under this edition a run ends at its violation, before the flood that follows reaches the cap on events.
     let file = format!("{}/tests/shrink/drawn/raft-chaos.toml", env!("CARGO_MANIFEST_DIR"));
-    let point = read(&file, &["protocol.mutant=R07".to_owned(), "edition=3".to_owned()]).1;
+    let point = read(&file, &["protocol.mutant=R07".to_owned()]).1;
     // With other seeds the bug floods the network, and the trace has millions of steps.
     for seed in [0, 1, 3] {
         let (drawn, trace) = point.simulation.trace(seed);

@@ -245,7 +245,6 @@ pub(crate) struct HostFacts {
     pub(crate) clients_keep_connections: bool,
     pub(crate) leaves_on_stop: bool,
     pub(crate) is_machine: bool,
-    pub(crate) returns_disk_errors: bool,
     pub(crate) clock_offset_for_liveness: Option<Duration>,
     /// Whether each node decides or learns once.
     pub(crate) span: Span,

@@ -17,7 +17,6 @@ use std::hash::Hash;
 use crate::checking::checker::Monitor;
 use crate::checking::history::Entry;
 use crate::checking::report::Section;
-use crate::environment::setup::Setup;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::machine::MachineEvent;
 use crate::interface::message::{Message, Record};
@@ -122,7 +121,14 @@ pub trait Protocol: Sized + Debug + Send + 'static {
     }
 
     /// Adds to the load of a run what follows from its seed, and what nodes and checkers share: the tokens of a ring, say.
-    fn prepare(_config: &Self::Config, _setup: &Setup, _seed: u64, _load: &mut Load<Self>) {}
+    fn prepare(
+        _config: &Self::Config,
+        _cluster: Cluster,
+        _regions: &BTreeMap<String, Vec<NodeId>>,
+        _seed: u64,
+        _load: &mut Load<Self>,
+    ) {
+    }
 
     /// Returns the groups that each need a quorum for liveness, where the number in the contract does not
     /// tell: the current voters, say, or the replicas of a region. Empty if that number holds throughout.

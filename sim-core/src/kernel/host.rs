@@ -142,7 +142,7 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
         let (cluster, streams) = (setup.cluster(), Streams::new(seed));
         let run = Run::new(cluster, seed, &workload.groups);
         let mut load = P::Problem::drawn(load, &run).into_owned();
-        P::prepare(config, setup, seed, &mut load);
+        P::prepare(config, setup.cluster(), &setup.network.regions, seed, &mut load);
 
         let promise = ((setup.judges != Checkers::None).then_some(promise), &setup.check[..]);
         let application =
@@ -239,7 +239,6 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             detects_disk_loss: P::TRAITS.detects_disk_loss,
             deploys_gracefully: description.deploys_gracefully,
             is_machine: P::TRAITS.is_machine,
-            returns_disk_errors: description.returns_disk_errors,
             clients_keep_connections: description.clients_keep_connections,
             leaves_on_stop: description.leaves_on_stop,
             is_monitored: self.monitor.is_some() && (P::Monitor::WATCHES || !P::RISING.is_empty()),

@@ -15,6 +15,7 @@ mod reach;
 mod schema;
 mod session;
 mod setting;
+mod timers;
 mod toy;
 mod trace;
 mod trial;

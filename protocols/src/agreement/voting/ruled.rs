@@ -8,6 +8,7 @@ use sim_core::test_cluster::TestCluster;
 
 use super::tests::orders;
 use super::*;
+use crate::algorithms::election::Conventions;
 use crate::algorithms::election::{Ballot, Form as BallotForm, Kind, Profile, Rule as _};
 use crate::algorithms::election::{Electorate as Voters, Equal, Strength, Unranked, Voter};
 use crate::problem::decision::Opinion;
@@ -104,7 +105,7 @@ fn at_once(config: &Config, opinions: &[Opinion]) -> Option<Conclusion> {
     let rule = config.rule.as_ref()?;
     let mut profile = Profile::new(3, rule.form(), opinions.len() as u64);
     for opinion in opinions {
-        let vote = Vote::filled(rule.form(), opinion)?;
+        let vote = Vote::filled_as(config.filling, Conventions::default(), rule.form(), opinion)?;
         let Vote::Ballot { ballot, .. } = vote else { return None };
         profile.cast(ballot, Voter::PLAIN).expect("of the form");
     }

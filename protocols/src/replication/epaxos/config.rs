@@ -48,6 +48,14 @@ impl Default for Config {
     }
 }
 
+#[cfg(test)]
+impl Config {
+    /// For scripted tests, which choose each step: a request is proposed at once.
+    pub(super) fn scripted() -> Self {
+        Self { batch: 1, batch_delay: Duration::from_millis(5), ..Self::default() }
+    }
+}
+
 impl Config {
     /// How many periods of `retransmission` the recovery timeout lasts, rounded up.
     pub(super) fn recovery_ticks(&self) -> u32 {

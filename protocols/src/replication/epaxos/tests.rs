@@ -15,7 +15,7 @@ pub(super) const PUT: Request = Request::Put { key: 0 };
 pub(super) const GET: Request = Request::Get { key: 0 };
 
 pub(super) fn test(n: u32, mutant: Planted) -> Test {
-    Test::with_mutant(n, Config::default(), mutant)
+    Test::with_mutant(n, Config::scripted(), mutant)
 }
 
 /// The first client of a replica makes its request with this number there.
@@ -162,7 +162,7 @@ fn a_recovery_waits_for_a_command_that_may_rule_out_the_fast_path() {
 /// n0 proposes two writes at once. n1 has one that interferes with the second.
 #[test]
 fn a_batch_takes_one_instance_and_depends_on_what_any_of_its_commands_meets() {
-    let config = Config { batch: 2, ..Config::default() };
+    let config = Config { batch: 2, ..Config::scripted() };
     let mut test = Test::with_mutant(3, config, None);
     ask(&mut test, 0, 0, PUT);
     assert_eq!(test.in_flight().len(), 0);
@@ -177,7 +177,7 @@ fn a_batch_takes_one_instance_and_depends_on_what_any_of_its_commands_meets() {
 
 #[test]
 fn a_voided_batch_is_proposed_again() {
-    let config = Config { batch: 2, ..Config::default() };
+    let config = Config { batch: 2, ..Config::scripted() };
     let mut test = Test::with_mutant(3, config, None);
     ask(&mut test, 0, 0, PUT);
     ask(&mut test, 0, 1, GET);
@@ -191,7 +191,7 @@ fn a_voided_batch_is_proposed_again() {
 
 #[test]
 fn a_thrifty_coordinator_asks_others_if_those_that_it_needs_are_silent() {
-    let config = Config { thrifty: true, ..Config::default() };
+    let config = Config { thrifty: true, ..Config::scripted() };
     let mut test = Test::with_mutant(5, config, None);
     let asked = |test: &Test| test.in_flight().iter().map(|it| it.to.0).collect::<Vec<_>>();
     // The first command measures all round trips, which are equal here.

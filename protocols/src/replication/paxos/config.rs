@@ -60,6 +60,14 @@ impl Default for Config {
     }
 }
 
+#[cfg(test)]
+impl Config {
+    /// For scripted tests, which choose each step: a request is proposed at once, and nobody leads at first.
+    pub(super) fn scripted() -> Self {
+        Self { batch: 1, first_leader: FirstLeader::Elected, ..Self::default() }
+    }
+}
+
 impl Config {
     /// How many must promise, and how many must accept.
     pub(super) fn quorums(&self, cluster: Cluster) -> [u32; 2] {

@@ -10,7 +10,7 @@ use crate::problem::log::Command;
 pub(super) type Test = TestCluster<Paxos>;
 
 pub(super) fn test(n: u32, mutant: Option<&'static str>) -> Test {
-    Test::with_mutant(n, Config::default(), mutant)
+    Test::with_mutant(n, Config::scripted(), mutant)
 }
 
 /// A client asks a server for its operation `sequence`.
@@ -70,12 +70,12 @@ fn a_new_leader_proposes_what_was_accepted_and_fills_the_gap_before_it() {
 fn quorums_of_both_phases_share_a_server() {
     for n in 1..12 {
         for accept in 1..=n {
-            let config = Config { accept_quorum: Some(accept), ..Config::default() };
+            let config = Config { accept_quorum: Some(accept), ..Config::scripted() };
             let [promise, accept] = config.quorums(Cluster { n });
             assert_eq!(promise + accept, n + 1);
         }
     }
-    let mut test = Test::new(5, Config { accept_quorum: Some(2), ..Config::default() });
+    let mut test = Test::new(5, Config { accept_quorum: Some(2), ..Config::scripted() });
     lead(&mut test, 0, &[0, 1, 2]);
     assert!(matches!(test.state(0).role(), Role::Candidate { .. }), "four must promise");
     lead(&mut test, 0, &[0, 1, 2, 3]);

@@ -65,6 +65,14 @@ impl Default for Config {
     }
 }
 
+#[cfg(test)]
+impl Config {
+    /// For scripted tests, which choose each step: a request is proposed at once.
+    pub(super) fn scripted() -> Self {
+        Self { batch: 1, ..Self::default() }
+    }
+}
+
 impl Config {
     pub(super) fn depth(&self) -> u64 {
         self.pipeline.unwrap_or(1)

@@ -12,7 +12,7 @@ use crate::support::mutants::{Planted, breaks};
 /// The primary n0 lies: it proposes one client's request to some and the other's to the rest,
 /// and commits to whatever they want.
 fn two_proposals(n: u32, some: &[u32], rest: &[u32], mutant: Planted) -> Test {
-    let mut test = test(n, Config::default(), mutant);
+    let mut test = test(n, Config::scripted(), mutant);
     for client in [0, 1] {
         ask(&mut test, n, client, 0);
     }
@@ -53,7 +53,7 @@ fn go_on_without_n3(test: &mut Test) {
 
 /// Everybody accepts the first request, and only n3 hears who else did.
 fn prepared_at_n3(mutant: Planted) -> Test {
-    let mut test = test(4, Config::default(), mutant);
+    let mut test = test(4, Config::scripted(), mutant);
     ask(&mut test, 4, 0, 0);
     settle_but(&mut test, |letter| {
         let vote = matches!(letter.message, Message::Prepare { .. } | Message::Commit { .. });
@@ -64,7 +64,7 @@ fn prepared_at_n3(mutant: Planted) -> Test {
 
 /// Everybody prepares the first request, and only n3 hears the commits and executes it.
 fn committed_at_n3(mutant: Planted) -> Test {
-    let mut test = test(4, Config::default(), mutant);
+    let mut test = test(4, Config::scripted(), mutant);
     ask(&mut test, 4, 0, 0);
     settle_but(&mut test, |letter| {
         matches!(letter.message, Message::Commit { .. }) && letter.to != NodeId(3)
@@ -85,7 +85,7 @@ fn b03_what_is_executed_before_it_is_committed_is_lost_in_the_next_view() {
 #[test]
 fn b06_a_liar_that_votes_twice_is_counted_as_two() {
     breaks("B06", COMMITTED_AGREEMENT, |mutant| {
-        let mut test = test(4, Config::default(), mutant);
+        let mut test = test(4, Config::scripted(), mutant);
         ask(&mut test, 4, 0, 0);
         let held = settle_but(&mut test, |letter| {
             !matches!(letter.message, Message::Request(_) | Message::PrePrepare(_))
@@ -138,7 +138,7 @@ fn b08_a_new_primary_that_proposes_null_requests_is_believed() {
 #[test]
 fn b10_prepares_are_passed_off_as_commits() {
     breaks("B10", COMMITTED_AGREEMENT, |mutant| {
-        let mut test = test(4, Config::default(), mutant);
+        let mut test = test(4, Config::scripted(), mutant);
         ask(&mut test, 4, 0, 0);
         let is_vote =
             |message: &Message| matches!(message, Message::Prepare { .. } | Message::Commit { .. });

@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn a_checkpoint_is_left_out_beyond_one_that_is_lost() {
-        let mut booting = replica(&test(4, Config::default(), None), 0).clone();
+        let mut booting = replica(&test(4, Config::scripted(), None), 0).clone();
         let mut reads = |sequence, after, count: u32| {
             let op = |sequence| OpId { client: ClientId(0), sequence };
             let entry = |sequence| Delivered { op: op(sequence), command: Command(0) };

@@ -60,7 +60,7 @@ pub(super) fn settle_but(
 
 /// These replicas lose patience with their primary.
 pub(super) fn lose_patience(test: &mut Test, nodes: &[u32]) {
-    test.advance(Config::default().view_change_timeout);
+    test.advance(Config::scripted().view_change_timeout);
     nodes.iter().for_each(|node| test.fire(*node, Timer::Patience));
 }
 
@@ -103,7 +103,7 @@ fn checkpoint(test: &Test, node: u32, sequence: Sequence) -> Message {
 }
 
 fn quick() -> Config {
-    Config { checkpoint_interval: 2, window: 4, ..Config::default() }
+    Config { checkpoint_interval: 2, window: 4, ..Config::scripted() }
 }
 
 #[test]
@@ -122,7 +122,7 @@ fn two_quorums_share_an_honest_replica_and_the_honest_make_one_whatever_n_is() {
 
 #[test]
 fn a_request_is_executed_everywhere_and_acknowledged_once_by_f_plus_one() {
-    let mut test = test(4, Config::default(), None);
+    let mut test = test(4, Config::scripted(), None);
     ask(&mut test, 4, 0, 0);
     settle_but(&mut test, |_| false);
     assert!((0..4).all(|node| replica(&test, node).position() == 1));
@@ -132,7 +132,7 @@ fn a_request_is_executed_everywhere_and_acknowledged_once_by_f_plus_one() {
 
 #[test]
 fn one_reply_does_not_convince_a_client() {
-    let mut test = test(4, Config::default(), None);
+    let mut test = test(4, Config::scripted(), None);
     ask(&mut test, 4, 0, 0);
     let replies = settle_but(&mut test, |letter| matches!(letter.message, Message::Reply { .. }));
     assert_eq!(replies.len(), 4);
@@ -146,7 +146,7 @@ fn one_reply_does_not_convince_a_client() {
 
 #[test]
 fn a_request_that_is_made_again_is_answered_again_and_executed_once() {
-    let mut test = test(4, Config::default(), None);
+    let mut test = test(4, Config::scripted(), None);
     ask(&mut test, 4, 0, 0);
     settle_but(&mut test, |letter| matches!(letter.message, Message::Reply { .. }));
     ask(&mut test, 4, 0, 0);
@@ -157,7 +157,7 @@ fn a_request_that_is_made_again_is_answered_again_and_executed_once() {
 
 #[test]
 fn a_batch_fills_while_another_is_under_way() {
-    let mut test = test(4, Config { batch: 2, ..Config::default() }, None);
+    let mut test = test(4, Config { batch: 2, ..Config::scripted() }, None);
     for sequence in 0..3 {
         ask(&mut test, 4, 0, sequence);
         test.deliver(4, 0);
@@ -245,7 +245,7 @@ fn the_latest_four_checkpoints_of_a_replica_count_and_no_more() {
 
 #[test]
 fn every_further_view_change_in_vain_doubles_the_patience() {
-    let mut test = test(4, Config::default(), None);
+    let mut test = test(4, Config::scripted(), None);
     let is_withheld = |letter: &MessageInFlight<Message>| {
         matches!(letter.message, Message::PrePrepare(_) | Message::NewView(_))
     };
@@ -266,7 +266,7 @@ fn every_further_view_change_in_vain_doubles_the_patience() {
 
 /// Four replicas have prepared a request, and the three backups give up on the primary, which is down.
 fn prepared_and_left(authentication: Authentication) -> Test {
-    let mut test = test(4, Config { authentication, ..Config::default() }, None);
+    let mut test = test(4, Config { authentication, ..Config::scripted() }, None);
     ask(&mut test, 4, 0, 0);
     settle_but(&mut test, |letter| matches!(letter.message, Message::Commit { .. }));
     test.crash(0);
@@ -309,7 +309,7 @@ fn a_message_bears_its_own_signature_and_all_those_that_it_quotes() {
 
 #[test]
 fn f_plus_one_view_changes_take_a_replica_along_and_one_does_not() {
-    let mut test = test(4, Config::default(), None);
+    let mut test = test(4, Config::scripted(), None);
     ask(&mut test, 4, 0, 0);
     settle_but(&mut test, |letter| {
         !matches!(letter.message, Message::Request(_) | Message::PrePrepare(_))
@@ -323,7 +323,7 @@ fn f_plus_one_view_changes_take_a_replica_along_and_one_does_not() {
 
 #[test]
 fn a_primary_whom_f_replicas_left_and_liars_do_not_answer_gives_up_on_itself() {
-    let mut test = test(4, Config::default(), None);
+    let mut test = test(4, Config::scripted(), None);
     // The liar n3 answers nobody and commits to n1 alone; n2 hears but the client, and leaves.
     let withheld = |letter: &MessageInFlight<Message>| match letter.message {
         Message::Request(_) => false,
@@ -357,7 +357,7 @@ fn claims(
     prepared: Option<(View, Batch)>,
     offered: &[(View, Batch)],
 ) -> Arc<ViewChange> {
-    let test = test(4, Config::default(), None);
+    let test = test(4, Config::scripted(), None);
     let corrupted = NodeSet::from_iter([NodeId(node)]);
     let signer = test.forger(&corrupted).signer(NodeId(node)).expect("its key");
     let proposal =
@@ -392,7 +392,7 @@ fn votes_for_different_proposals_make_no_quorum_together() {
 
 #[test]
 fn a_view_change_proves_what_it_says_was_prepared() {
-    let test = test(4, Config::default(), None);
+    let test = test(4, Config::scripted(), None);
     let rules = replica(&test, 0).rules;
     let signer = |node| {
         let corrupted = NodeSet::from_iter([NodeId(node)]);
@@ -421,7 +421,7 @@ fn a_view_change_proves_what_it_says_was_prepared() {
 
 #[test]
 fn a_claim_is_believed_if_a_quorum_bears_it_and_somebody_honest_offered_it() {
-    let mac = Config { authentication: Authentication::Macs, ..Config::default() };
+    let mac = Config { authentication: Authentication::Macs, ..Config::scripted() };
     let test = test(4, mac, None);
     let rules = replica(&test, 0).rules;
     let (a, b) = (Batch::One(request(&test, 4, 0, 0)), Batch::One(request(&test, 4, 1, 0)));
@@ -444,7 +444,7 @@ fn a_claim_is_believed_if_a_quorum_bears_it_and_somebody_honest_offered_it() {
 
 #[test]
 fn a_lie_is_well_signed_with_the_liars_key_and_a_client_is_never_quoted_falsely() {
-    let test = test(4, Config::default(), None);
+    let test = test(4, Config::scripted(), None);
     let rules = replica(&test, 1).rules;
     let mut told = 0;
     for sequence in 0..20 {

@@ -181,6 +181,14 @@ impl Default for Config {
     }
 }
 
+#[cfg(test)]
+impl Config {
+    /// For scripted tests, which choose each step: a request is proposed at once, and nobody leads at first.
+    pub(super) fn scripted() -> Self {
+        Self { batch: 1, first_leader: FirstLeader::Elected, ..Self::default() }
+    }
+}
+
 impl Config {
     pub(super) fn config_errors(&self, kind: Kind, cluster: Cluster) -> Vec<ConfigError> {
         let mut errors = ConfigErrors::of(self);

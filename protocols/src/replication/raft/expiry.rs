@@ -147,7 +147,7 @@ mod tests {
         let clock_drift_bound = Some(Ratio::NEVER);
         let ttl = Some(Duration::from_millis(400));
         let mut test =
-            store(3, Config { ttl, expiry, clock_drift_bound, ..Config::default() }, None);
+            store(3, Config { ttl, expiry, clock_drift_bound, ..Config::scripted() }, None);
         elect(&mut test, 0, &[1, 2]);
         test.deliver_all(&[0, 1, 2]);
         put(&mut test, 0, 0);

@@ -183,7 +183,7 @@ mod tests {
     /// written a value.
     fn written(mutant: Planted) -> Test {
         let (max_staleness, drift) = (Some(Duration::from_millis(300)), Some(Ratio::new(1, 2)));
-        let config = Config { max_staleness, clock_drift_bound: drift, ..Config::default() };
+        let config = Config { max_staleness, clock_drift_bound: drift, ..Config::scripted() };
         let mut test = store(5, config, mutant);
         elect(&mut test, 0, &[1, 2]);
         test.deliver_all(&ALL);

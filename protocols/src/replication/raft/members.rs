@@ -30,7 +30,7 @@ fn tell_all(test: &mut Test, member: u32, joins: bool) {
 
 #[test]
 fn a_server_gets_the_log_before_it_joins() {
-    let mut test = led(3, Config::default(), None);
+    let mut test = led(3, Config::scripted(), None);
     ask(&mut test, 0, 0);
     test.deliver_all(&[0, 1, 2]);
     tell_all(&mut test, 3, true);
@@ -44,7 +44,7 @@ fn a_server_gets_the_log_before_it_joins() {
 
 #[test]
 fn a_leader_that_leaves_steps_down_when_that_is_committed() {
-    let mut test = led(5, Config::default(), None);
+    let mut test = led(5, Config::scripted(), None);
     tell_all(&mut test, 0, false);
     assert!(matches!(test.state(0).role(), Role::Leader(_)));
     test.deliver_all(&[0, 1, 2, 3, 4]);
@@ -57,7 +57,7 @@ fn a_leader_that_leaves_steps_down_when_that_is_committed() {
 
 #[test]
 fn a_leader_whose_removal_nobody_has_heard_of_stands_again() {
-    let mut test = led(2, Config::default(), None);
+    let mut test = led(2, Config::scripted(), None);
     tell_all(&mut test, 0, false);
     assert_eq!(members(&test, 0), "{n1}");
     test.lose_all();
@@ -76,7 +76,7 @@ fn a_leader_whose_removal_nobody_has_heard_of_stands_again() {
 
 #[test]
 fn a_leader_that_leaves_has_another_elected_although_others_heard_it_lately() {
-    let config = Config { transfer: true, check_quorum: true, ..Config::default() };
+    let config = Config { transfer: true, check_quorum: true, ..Config::scripted() };
     let mut test = led(5, config, None);
     tell_all(&mut test, 0, false);
     test.deliver_all(&[0, 1, 2, 3, 4]);
@@ -89,7 +89,7 @@ fn a_leader_that_leaves_has_another_elected_although_others_heard_it_lately() {
 #[test]
 fn joint_consensus_needs_a_majority_of_both_groups() {
     let config =
-        Config { member_changes: MemberChanges::Joint, catch_up: false, ..Config::default() };
+        Config { member_changes: MemberChanges::Joint, catch_up: false, ..Config::scripted() };
     let mut test = led(3, config, None);
     for (member, joins) in [(3, true), (4, true), (0, false), (1, false)] {
         for node in 1..5 {
@@ -113,7 +113,7 @@ fn the_members_are_those_of_the_first_nodes() {
 }
 
 fn applied_late() -> Config {
-    Config { member_changes_at: ChangesAt::Apply, catch_up: false, ..Config::default() }
+    Config { member_changes_at: ChangesAt::Apply, catch_up: false, ..Config::scripted() }
 }
 
 #[test]
@@ -155,7 +155,7 @@ fn r24_a_restarted_server_that_counts_the_first_members_is_elected_beside_the_le
 #[test]
 fn r21_two_groups_of_members_without_a_common_server_commit_different_entries() {
     breaks("R21", LEADER_COMPLETENESS, |mutant| {
-        let config = Config { catch_up: false, ..Config::default() };
+        let config = Config { catch_up: false, ..Config::scripted() };
         let mut test = led(4, config, mutant);
         test.change_member(0, 4, true);
         test.deliver_all(&[0, 4]);

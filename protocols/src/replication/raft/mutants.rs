@@ -172,7 +172,7 @@ fn overwrite(test: &mut TestCluster<Raft<Store>>) {
 #[test]
 fn a_deposed_leader_that_answers_reads_from_its_state_answers_what_is_old() {
     breaks("R17", LINEARIZABILITY, |mutant| {
-        let config = Config { reads: Reads::ReadIndex, ..Config::default() };
+        let config = Config { reads: Reads::ReadIndex, ..Config::scripted() };
         let mut test = deposed(config, mutant);
         overwrite(&mut test);
         get(&mut test, 0, 2);
@@ -183,7 +183,7 @@ fn a_deposed_leader_that_answers_reads_from_its_state_answers_what_is_old() {
 #[test]
 fn a_new_leader_that_answers_reads_before_it_knows_what_is_committed_answers_what_is_old() {
     breaks("R18", LINEARIZABILITY, |mutant| {
-        let config = Config { reads: Reads::ReadIndex, ..Config::default() };
+        let config = Config { reads: Reads::ReadIndex, ..Config::scripted() };
         let mut test = store(3, config, mutant);
         elect(&mut test, 0, &[1, 2]);
         test.deliver_all(&[0, 1, 2]);
@@ -217,7 +217,7 @@ fn a_lease_that_is_as_long_as_the_timeout_outlives_it_on_a_slow_clock() {
 #[test]
 fn a_server_that_does_not_hear_the_leader_deposes_it_if_it_asks_nobody_first() {
     let leads = |mutant| {
-        let config = Config { pre_vote: true, check_quorum: true, ..Config::default() };
+        let config = Config { pre_vote: true, check_quorum: true, ..Config::scripted() };
         let mut test = store(5, config, mutant);
         // n0, n1 and n2 hear each other; n3 hears n1 only.
         test.fire(0, Timer::Election);

@@ -11,7 +11,7 @@ use crate::problem::log::Command;
 
 /// Plays `steps` random steps, or until something breaks.
 fn play(n: u32, seed: u64, steps: u32, mutant: Option<&'static str>) -> TestCluster<Raft> {
-    let config = Config { max_entries_per_append: 2, ..Config::default() };
+    let config = Config { max_entries_per_append: 2, ..Config::scripted() };
     let mut test = TestCluster::<Raft>::with_mutant(n, config, mutant);
     let mut draw = Streams::new(seed).key(Stream::Nemesis).member(0);
     let mut delayed: Vec<MessageInFlight<Message>> = Vec::new();

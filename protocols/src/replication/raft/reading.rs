@@ -28,7 +28,7 @@ pub(super) fn store(n: u32, config: Config, mutant: Option<&'static str>) -> Tes
 /// Leases, for clocks of which one may run half as fast again as another.
 pub(super) fn leased() -> Config {
     let clock_drift_bound = Some(Ratio::new(1, 2));
-    Config { reads: Reads::Lease, check_quorum: true, clock_drift_bound, ..Config::default() }
+    Config { reads: Reads::Lease, check_quorum: true, clock_drift_bound, ..Config::scripted() }
 }
 
 /// Client c0 asks a node; some time has passed.
@@ -69,7 +69,7 @@ fn answers(test: &Test) -> Vec<&str> {
 
 #[test]
 fn a_read_by_index_is_answered_when_a_majority_has_confirmed_the_leader() {
-    let mut test = written(3, Config { reads: Reads::ReadIndex, ..Config::default() });
+    let mut test = written(3, Config { reads: Reads::ReadIndex, ..Config::scripted() });
     get(&mut test, 0, 1);
     test.deliver(0, 2);
     test.deliver(2, 0);
@@ -118,7 +118,7 @@ fn a_read_by_index_costs_one_round_of_heartbeats_and_a_read_under_a_lease_nothin
     for n in [3, 5, 7] {
         let all: Vec<u32> = (0..n).collect();
         for (config, cost) in [
-            (Config { reads: Reads::ReadIndex, ..Config::default() }, 2 * (n as usize - 1)),
+            (Config { reads: Reads::ReadIndex, ..Config::scripted() }, 2 * (n as usize - 1)),
             (leased(), 0),
         ] {
             let mut test = written(n, config);
@@ -135,7 +135,7 @@ fn a_read_by_index_costs_one_round_of_heartbeats_and_a_read_under_a_lease_nothin
 
 #[test]
 fn reads_that_come_during_a_round_share_the_next_one() {
-    let mut test = written(3, Config { reads: Reads::ReadIndex, ..Config::default() });
+    let mut test = written(3, Config { reads: Reads::ReadIndex, ..Config::scripted() });
     let before = delivered(&test);
     (1..6).for_each(|sequence| get(&mut test, 0, sequence));
     assert_eq!(test.in_flight().len(), 2);
@@ -145,7 +145,7 @@ fn reads_that_come_during_a_round_share_the_next_one() {
 
 #[test]
 fn an_answer_to_an_earlier_round_confirms_nothing() {
-    let mut test = written(3, Config { reads: Reads::ReadIndex, ..Config::default() });
+    let mut test = written(3, Config { reads: Reads::ReadIndex, ..Config::scripted() });
     test.fire(0, Timer::Heartbeat);
     let early = [test.take(0, 1), test.take(0, 2)];
     get(&mut test, 0, 1);
@@ -171,7 +171,7 @@ fn a_leader_whose_reads_nobody_confirms_steps_down_and_answers_none() {
 
 #[test]
 fn a_leader_whose_log_a_liar_had_cut_below_what_it_committed_answers_no_read() {
-    let mut test = written(3, Config { reads: Reads::ReadIndex, ..Config::default() });
+    let mut test = written(3, Config { reads: Reads::ReadIndex, ..Config::scripted() });
     put(&mut test, 0, 1);
     test.deliver_all(&[0, 1, 2]);
     assert_eq!(test.state(0).commit(), 3);
@@ -207,7 +207,7 @@ fn who_hears_a_leader_or_has_just_begun_leaves_candidates_without_an_answer() {
 
 #[test]
 fn who_would_lose_an_election_does_not_enter_its_term() {
-    let config = Config { pre_vote: true, ..Config::default() };
+    let config = Config { pre_vote: true, ..Config::scripted() };
     let mut test = store(3, config, None);
     test.fire(0, Timer::Election);
     assert_eq!(test.state(0).term(), 0, "it asks first");
@@ -253,7 +253,7 @@ fn only_a_lease_makes_assumptions_about_clocks() {
 
 #[test]
 fn a_heartbeat_of_an_old_term_renews_no_lease_and_confirms_no_read() {
-    for config in [leased(), Config { reads: Reads::ReadIndex, ..Config::default() }] {
+    for config in [leased(), Config { reads: Reads::ReadIndex, ..Config::scripted() }] {
         let mut test = written(3, config);
         test.fire(0, Timer::Heartbeat);
         let Message::Append(old) = test.in_flight()[0].message.clone() else {

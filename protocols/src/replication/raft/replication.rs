@@ -274,7 +274,10 @@ impl<M: Machine> Raft<M> {
             Role::Leader(_) => {
                 let payloads = batch.iter().map(|&(op, command)| Payload::Command { op, command });
                 self.append_all(payloads, ctx);
-                return batch.iter().for_each(|(op, _)| self.sessions.await_answer(*op));
+                for (op, _) in &batch {
+                    self.sessions.await_answer(*op);
+                }
+                return self.batch.reuse(batch);
             }
             Role::Follower { leader } => leader,
             Role::PreCandidate { .. } | Role::Candidate { .. } => None,
@@ -288,10 +291,18 @@ impl<M: Machine> Raft<M> {
     }
 
     /// The same of several.
-    fn append_all(&mut self, payloads: impl Iterator<Item = Payload>, ctx: &mut Context<'_, M>) {
+    fn append_all(
+        &mut self,
+        payloads: impl ExactSizeIterator<Item = Payload>,
+        ctx: &mut Context<'_, M>,
+    ) {
         let term = self.term;
-        let entries: Vec<Entry> = payloads.map(|payload| Entry { term, payload }).collect();
-        self.append_entries(Entries::of(&entries), ctx);
+        let mut all = payloads.map(|payload| Entry { term, payload });
+        let entries = match all.len() {
+            1 => Entries::One(all.next().expect("there is one")),
+            _ => Entries::Many(all.collect()),
+        };
+        self.append_entries(entries, ctx);
     }
 
     /// They are sent before they are written, so that the leader's disk works at the same time as the

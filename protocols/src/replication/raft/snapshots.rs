@@ -88,7 +88,7 @@ mod tests {
     fn a_follower_that_lacks_dropped_entries_gets_a_snapshot_once() {
         for (trailing_entries, expected) in [(0, 1), (3, 1), (4, 0)] {
             let snapshot_after = Some(2);
-            let config = Config { snapshot_after, trailing_entries, ..Config::default() };
+            let config = Config { snapshot_after, trailing_entries, ..Config::scripted() };
             let mut test = behind(config, None);
             assert_eq!(test.state(0).commit(), 5);
             test.fire(0, Timer::Heartbeat);
@@ -104,7 +104,7 @@ mod tests {
     #[test]
     fn a_late_snapshot_that_cuts_off_what_follows_it_loses_what_was_committed() {
         breaks("R22", LEADER_COMPLETENESS, |mutant| {
-            let config = Config { snapshot_after: Some(2), ..Config::default() };
+            let config = Config { snapshot_after: Some(2), ..Config::scripted() };
             let mut test = behind(config, mutant);
             test.fire(0, Timer::Heartbeat);
             test.deliver(0, 2);

@@ -17,7 +17,7 @@ pub(super) type Test = TestCluster<Raft>;
 /// Short appends, and timeouts that look alike in transcripts.
 pub(super) fn test(n: u32, max_entries_per_append: u32, mutant: Option<&'static str>) -> Test {
     let election_timeout = DurationRange::from_millis(150, 150);
-    let config = Config { election_timeout, max_entries_per_append, ..Config::default() };
+    let config = Config { election_timeout, max_entries_per_append, ..Config::scripted() };
     Test::with_mutant(n, config, mutant)
 }
 
@@ -61,7 +61,7 @@ fn equal_states_have_equal_digests_and_others_have_others() {
 
 #[test]
 fn a_pre_vote_of_an_earlier_term_does_not_count() {
-    let config = Config { pre_vote: true, ..Config::default() };
+    let config = Config { pre_vote: true, ..Config::scripted() };
     let mut test = Test::with_mutant(3, config, None);
     let granted = |term| Message::PreVoteReply { term, granted: true };
     test.fire(0, Timer::Election);
@@ -263,7 +263,7 @@ fn a_configuration_that_cannot_work_is_objected_to() {
         let config_errors = <Raft>::config_errors(config, Cluster { n: 3 });
         config_errors.into_iter().map(|it| (&*it.path.leak(), it.runnable)).collect::<Vec<_>>()
     };
-    let (good, zero) = (Config::default(), Duration::ZERO);
+    let (good, zero) = (Config::scripted(), Duration::ZERO);
     assert_eq!(config_errors(&good), []);
     let heartbeat = Duration::from_millis(150);
     assert_eq!(config_errors(&Config { heartbeat, ..good.clone() }), [("heartbeat", true)]);

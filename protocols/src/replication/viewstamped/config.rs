@@ -47,6 +47,14 @@ impl Default for Config {
     }
 }
 
+#[cfg(test)]
+impl Config {
+    /// For scripted tests, which choose each step: a request is proposed at once.
+    pub(super) fn scripted() -> Self {
+        Self { batch: 1, ..Self::default() }
+    }
+}
+
 impl Config {
     pub(super) fn config_errors(&self, cluster: Cluster) -> Vec<ConfigError> {
         let mut errors = ConfigErrors::of(self);

@@ -11,7 +11,7 @@ use crate::problem::log::Command;
 pub(super) type Test = TestCluster<Viewstamped>;
 
 pub(super) fn test(n: u32, mutant: Option<&'static str>) -> Test {
-    let mut test = Test::with_mutant(n, Config::default(), mutant);
+    let mut test = Test::with_mutant(n, Config::scripted(), mutant);
     test.lose_all();
     test
 }

@@ -38,6 +38,7 @@ pub use config::{Claim, Config, CoordinatedBy, Hints, ReadRepair, Versions};
 pub use message::{Cause, Message, Record};
 pub use version::{Siblings, Vector};
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim_core::audit::{RestartCheck, StepCheck};
@@ -61,7 +62,6 @@ use replica::Replica;
 use server::Server;
 use sim_core::protocol::ClusterView;
 use sim_core::protocol::QuorumGroup;
-use sim_core::setup::Setup;
 
 type Context<'a> = protocol::Context<'a, QuorumStore>;
 
@@ -210,8 +210,14 @@ impl Protocol for QuorumStore {
         view.config.quorum_groups(view, &levels(view.load, view.given))
     }
 
-    fn prepare(config: &Config, setup: &Setup, seed: u64, load: &mut Load) {
-        let ring = |tokens| Ring::new(setup.cluster(), &setup.network.regions, tokens, seed);
+    fn prepare(
+        config: &Config,
+        cluster: Cluster,
+        regions: &BTreeMap<String, Vec<NodeId>>,
+        seed: u64,
+        load: &mut Load,
+    ) {
+        let ring = |tokens| Ring::new(cluster, regions, tokens, seed);
         load.ring = config.num_tokens.map(ring).map(Arc::new);
     }
 

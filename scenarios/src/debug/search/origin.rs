@@ -13,7 +13,6 @@ use crate::base::key;
 use crate::debug::policy::Policy;
 use crate::debug::shrink::{Failure, in_toml, of_system};
 use crate::load::data::DRAWN;
-use crate::load::draft::file::FORMAT_KEY;
 use crate::load::point::{self, Edit, Point, at};
 
 const TABLE: &str = "found";
@@ -60,20 +59,8 @@ impl Origin {
             return Some(origin);
         }
 
-        // Until 0.1.6 these facts stood in comments. A file that has lost them still has its `name`.
-        let old = if root.contains_key(FORMAT_KEY) { "" } else { text };
-        let comment =
-            |start: &str| old.lines().find_map(|line| Some(line.strip_prefix(start)?.trim()));
-        let by_name = root.get("name").and_then(|name| name.as_str()?.strip_suffix("-shrunk"));
-        let by_comment =
-            comment("# Shrunk from ").and_then(|rest| Some(rest.rsplit_once(", seed ")?.0));
-        Some(Self {
-            scenario: Some(by_name.or(by_comment)?.to_owned()),
-            failure: None,
-            settings: comment("# Settings of the scenario:")
-                .and_then(|line| serde_json::from_str(line).ok()),
-            files: BTreeMap::new(),
-        })
+        let (scenario, settings) = crate::load::migrate::cases::origin(text, &root)?;
+        Some(Self { scenario: Some(scenario), settings, ..Self::default() })
     }
 
     /// The edits that give a saved case the settings which its scenario has changed, added or removed since. A user who

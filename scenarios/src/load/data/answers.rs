@@ -36,7 +36,7 @@ pub(super) fn fetch(root: &mut Settings, files: &mut Files<'_>) -> Result<(), Di
                 wrong(clean(&format!("cannot read the answers: {error}")), name.origin)
             })?;
         files.sources.has_rows_for_one_agent |=
-            crate::migrate::recipes::has_rows_for_one_agent(&found);
+            crate::load::migrate::recipes::has_rows_for_one_agent(&found);
         fetched.push(files.sources.add(found.shown, found.text));
     }
     field.settings = settings_at(&json!(fetched), named.origin);

@@ -1,7 +1,6 @@
 //! The passes that turn a built-in example into the user's case, under `example = false`, `adapt` or `synod test`.
 //!
-//! This module is frozen: it keeps what released files and tests mean. Any other command line runs the
-//! [mechanism](crate::load::mechanism) of a use case, and adapts nothing.
+//! Any other command line runs the [mechanism](crate::load::mechanism) of a use case, and adapts nothing.
 //!
 //! Only a scenario with a `[template]` table is affected. That table restates for any size what the example says of
 //! single nodes. The values that remain of the example then lose their place in the built-in file: they count as
@@ -25,7 +24,7 @@ use crate::base::sources::Sources;
 use crate::base::values::{plain, section};
 use crate::load::catalog::is_built_in;
 use crate::load::dropped::Dropped;
-use crate::migrate::DEFAULTS;
+use crate::load::migrate::DEFAULTS;
 
 pub(crate) const EXAMPLE: &str = "example";
 pub(crate) const ADAPT: &str = "adapt";

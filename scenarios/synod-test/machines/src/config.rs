@@ -119,16 +119,4 @@ impl Config {
     pub(crate) fn deploy_stops(&self) -> bool {
         self.deploy_stops.or(self.programs) == Some(true)
     }
-
-    pub(crate) const fn has_calm_phase(&self) -> bool {
-        self.calm_phase && !self.is_of_old_case()
-    }
-
-    /// Whether it is that of a case which 0.1.7 or an earlier release has saved; every test now sets `tearing`.
-    ///
-    /// Such a case aims its faults at the disk events and the messages of that release, and would miss among more of
-    /// them. Nor may a restart or a later operation hide its failure.
-    pub(crate) const fn is_of_old_case(&self) -> bool {
-        self.tearing.is_none()
-    }
 }

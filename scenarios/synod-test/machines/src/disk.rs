@@ -34,7 +34,7 @@ use self::settling::Growth;
 pub(crate) use self::settling::MOST_KEPT;
 pub(crate) use self::write_back::WRITE_BACK_INTERVAL;
 use crate::config::Config;
-use crate::logs::{LOSES, MOST_QUOTED_BYTES};
+use crate::logs::MOST_QUOTED_BYTES;
 use crate::machine::{draw, wait};
 use crate::moments::FileSteps;
 
@@ -71,8 +71,6 @@ pub(crate) fn shown(path: &Path) -> String {
 pub enum Receipt {
     /// The number of a boot, and a place in its log.
     Change(u64, usize),
-    /// Only an [old case](Config::is_of_old_case) has this.
-    Boot,
 }
 
 impl Record for Receipt {
@@ -198,14 +196,12 @@ impl Disk {
         written: DiskMark,
         seed: u64,
     ) -> Vec<String> {
-        let (mut confirmed, mut stored_boots) = (BTreeSet::new(), 0);
+        let mut confirmed = BTreeSet::new();
         for receipt in stored {
-            match *receipt {
-                Stored::Intact(Receipt::Change(boot, place)) if boot == earlier.boots => {
-                    _ = confirmed.insert(place);
-                }
-                Stored::Intact(Receipt::Boot) => stored_boots += 1,
-                _ => {}
+            if let Stored::Intact(Receipt::Change(boot, place)) = *receipt
+                && boot == earlier.boots
+            {
+                confirmed.insert(place);
             }
         }
 
@@ -224,17 +220,14 @@ impl Disk {
                 continue;
             }
 
-            if !self.needs_receipt(change) || confirmed.contains(&place) {
+            if !change.is_sync() || confirmed.contains(&place) {
                 changes.push((place, change));
-            } else if !change.is_sync() {
-                losses = vec![format!("{LOSES} its latest unsynced writes")];
             }
         }
 
-        let boot = if self.config.is_of_old_case() { stored_boots } else { earlier.boots };
         self.settled = earlier.settled;
         let changes = syncs::resolve(&changes, &self.rules);
-        losses.extend(self.settled.survive(&changes, &self.rules, [seed, boot]));
+        losses.extend(self.settled.survive(&changes, &self.rules, [seed, earlier.boots]));
 
         let linked = BTreeSet::from_iter(self.settled.names.values().copied());
         self.settled.files.retain(|inode, _| linked.contains(inode));
@@ -242,10 +235,6 @@ impl Disk {
         (self.attributes, self.boots) = (earlier.attributes, earlier.boots + 1);
         self.link_targets = earlier.link_targets;
         (self.written, self.durable) = (written.0, written.0);
-        if self.config.is_of_old_case() && !stored.is_empty() {
-            self.receipts.push(Receipt::Boot);
-            self.written += 1;
-        }
         losses
     }
 
@@ -296,12 +285,8 @@ impl Disk {
         std::mem::replace(self, copy)
     }
 
-    const fn needs_receipt(&self, change: &Change) -> bool {
-        change.is_sync() || self.config.is_of_old_case()
-    }
-
     fn append(&mut self, change: Change) {
-        if self.needs_receipt(&change) {
+        if change.is_sync() {
             self.receipts.push(Receipt::Change(self.boots, self.next_place));
             self.written += 1;
             self.unconfirmed.push_back((self.written, self.next_place));
@@ -317,7 +302,6 @@ impl Disk {
         if let Change::Rename(from, Some(to)) = &change
             && let (Ok(moved), Ok(_)) = (self.image.find(from), self.image.find(to))
             && moved != DIRECTORY
-            && !self.config.is_of_old_case()
         {
             self.collect_stores(moved, ALL_BYTES);
             self.append(Change::Replace(moved));
@@ -338,9 +322,8 @@ impl Disk {
 
         let goes_on = matches!((self.log.last(), &change), (Some((_, Change::Write(one, ..))), Change::Write(other, ..)) if one == other);
         self.writes_in_series = if goes_on { self.writes_in_series + 1 } else { 1 };
-        self.has_event |= self.writes_in_series <= FIRST_WRITES
-            || self.writes_in_series.is_power_of_two()
-            || self.config.is_of_old_case();
+        self.has_event |=
+            self.writes_in_series <= FIRST_WRITES || self.writes_in_series.is_power_of_two();
 
         self.update_mirror(&change);
         self.cache(change);
@@ -403,9 +386,7 @@ impl Disk {
     }
 
     fn is_dirty(&self, inode: Inode, path: &Path) -> bool {
-        self.dirty.contains_key(&inode)
-            || self.dirty_directories.contains(path)
-            || self.config.is_of_old_case()
+        self.dirty.contains_key(&inode) || self.dirty_directories.contains(path)
     }
 
     /// Begins to sync the file or the directory that was opened at this path. `None` if that fails.

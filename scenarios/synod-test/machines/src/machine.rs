@@ -188,10 +188,6 @@ impl Machine {
         next
     }
 
-    pub(crate) fn config(&self) -> &Config {
-        &self.0.config
-    }
-
     pub(crate) fn life(&self) -> u64 {
         self.0.life
     }

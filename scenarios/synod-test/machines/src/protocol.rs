@@ -259,7 +259,7 @@ impl Hosted {
 
         let system = self.machine.system();
         if let Note::Record(value) = &note
-            && ctx.config().has_calm_phase()
+            && ctx.config().calm_phase
             && !system.clients.is_empty()
         {
             system.run().read_back.add(value, system, ctx);
@@ -352,7 +352,6 @@ impl Protocol for Hosted {
 
     fn describe(config: &Config, _: Cluster) -> Description<Self> {
         let mut description = Description::<Self>::default();
-        description.returns_disk_errors = !config.is_of_old_case();
         description.replica_group =
             |_, _, _, asked| System::current().cluster.as_ref()?.first_key(*asked);
 
@@ -421,7 +420,7 @@ impl Protocol for Hosted {
             MachineEvent::Ends(fault) => self.set_fault(fault, false, ctx),
             MachineEvent::Wiped => self.is_wiped = true,
             MachineEvent::FirstFault => self.machine.system().run().has_faults = true,
-            MachineEvent::Calm if ctx.config().has_calm_phase() && makes_operations(ctx.me()) => {
+            MachineEvent::Calm if ctx.config().calm_phase && makes_operations(ctx.me()) => {
                 self.begin_calm(ctx);
             }
             _ => {}

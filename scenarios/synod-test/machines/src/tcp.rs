@@ -177,7 +177,7 @@ impl Tcp {
 
     /// Within one machine, Linux has large buffers and splits no write.
     fn open(&mut self, link: Link) -> &mut Connection {
-        if link.peer != self.me && !self.config.is_of_old_case() {
+        if link.peer != self.me {
             let random = draw(Digest::of(&(self.life, link)));
             self.connection(link).sender = Sender::drawn(random, self.config.split_writes);
         }

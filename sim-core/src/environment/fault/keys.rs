@@ -109,7 +109,7 @@ keys! {
     clients: u32, "number of clients, chosen at random", "1";
     strategy: Strategy, "attack strategy of the nodes", "`[adversary]`";
     against: Targets,
-        "victims of a strategy that treats nodes differently", "half of the honest nodes; with `defaults = 7` or less, those with odd numbers";
+        "victims of a strategy that treats nodes differently", "half of the honest nodes; in a stored run, `odd`";
 }
 
 /// The keys that say when, which every kind has.

@@ -33,8 +33,6 @@ pub struct Description<P: Protocol> {
     /// Returns a number that a request shares with those that need the same nodes; `None` if all requests do. A fault
     /// can stop one such group while the others are answered, so each has an outage of its own.
     pub replica_group: ReplicaGroup<P>,
-    /// Whether a machine carries out `disk-full` and `disk-fail` itself. Otherwise they crash it.
-    pub returns_disk_errors: bool,
     /// What the guarantees assume of clocks and requests, beside the contract.
     pub premises: Premises,
     /// How long a node waits for a silent peer, where no setting is that time. The derived liveness timeout allows for it.
@@ -67,7 +65,6 @@ impl<P: Protocol> Default for Description<P> {
             has_write: None,
             fetched: None,
             replica_group: |_, _, _, _| None,
-            returns_disk_errors: P::TRAITS.is_machine,
             premises: Premises::default(),
             implied_timeout: None,
             pacing: None,

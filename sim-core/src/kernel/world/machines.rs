@@ -21,7 +21,6 @@ impl World<'_> {
             (_, Exit::Stop) => Some(MachineFault::Stop),
             (Fault::Deploy { .. }, _) if self.facts.deploys_gracefully => Some(MachineFault::Stop),
             (_, Exit::Reset) => Some(MachineFault::Reset),
-            _ if !self.facts.returns_disk_errors => None,
             (Fault::Disk { trouble: DiskTrouble::Full, .. }, _) => Some(MachineFault::DiskFull),
             (Fault::Disk { trouble: DiskTrouble::Fail, .. }, _) => Some(MachineFault::DiskFail),
             _ => None,

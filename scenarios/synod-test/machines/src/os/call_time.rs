@@ -71,7 +71,7 @@ impl Thread {
 
     /// Ends a call that may have changed the disk. It is paid for at once, so that a fault can come before the next.
     pub(super) fn pay_for_change(&self) {
-        if self.machine().lock().disk.has_event && !self.machine().config().is_of_old_case() {
+        if self.machine().lock().disk.has_event {
             self.spend(CALL_TIME);
         }
     }
@@ -79,9 +79,7 @@ impl Thread {
     /// Ends a write. On a busy machine its thread may now lose the processor for longer than an answer takes.
     pub(super) fn may_stall(&self) {
         let (tree, system) = (&self.tree, self.machine().system());
-        let is_busy = system.has_stalls
-            && tree.seed.is_multiple_of(2)
-            && !self.machine().config().is_of_old_case();
+        let is_busy = system.has_stalls && tree.seed.is_multiple_of(2);
         // A single thread has no other to race with.
         if !is_busy || tree.started.load(Relaxed) < 2 || std::thread::panicking() {
             return;

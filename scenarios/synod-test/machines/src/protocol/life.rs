@@ -148,7 +148,7 @@ impl Hosted {
         let waited = self.machine.lock().tcp.time_without_answer();
         self.machine.give_up_after(waited);
 
-        let has_supervisor = system.is_node(ctx.me()) && !ctx.config().is_of_old_case();
+        let has_supervisor = system.is_node(ctx.me());
         let sentence = format!("{} {text}", self.machine.label());
         let sentence = match self.driver {
             Some(_) if cause != Cause::Unsupported => {

@@ -11,7 +11,7 @@ use synod_test::{Program, Test};
 use crate::client::test_of;
 use crate::{alone, fails, folder, fresh, output, repeats};
 
-const MANUAL: &str = include_str!("../../../../../docs/reference/binaries.md");
+const MANUAL: &str = include_str!("../../../../../docs/reference/synod-test.md");
 const STORE: &str = include_str!("../../languages/store.go");
 
 fn run(command: &mut Command) -> String {

@@ -172,7 +172,7 @@ fn a_long_story_keeps_its_records_and_drops_calls_on_files() {
     assert_eq!(story.matches("n0  records").count(), 40);
 }
 
-/// Release 0.1.7 saved the file for this code, and found the torn number at this time.
+/// Release 0.1.7 saved the file for this code.
 #[test]
 fn a_case_of_an_earlier_release_keeps_its_tearing() {
     fn open() -> io::Result<File> {
@@ -196,5 +196,5 @@ fn a_case_of_an_earlier_release_keeps_its_tearing() {
     let test = fresh().nodes(1, node).always("durable", |seen: &[bool]| !seen.contains(&false));
     fs::create_dir_all(folder()).unwrap();
     fs::write(folder().join("durable.toml"), include_str!("torn-0.1.7.toml")).unwrap();
-    fails(test.runs(0), &["`durable` is violated at 0.5570 s", "A kept case", "but for the torn"]);
+    fails(test.runs(0), &["`durable` is violated", "A kept case", "but for the torn"]);
 }

@@ -16,7 +16,7 @@ use crate::load::draft::point::Context;
 use crate::load::draft::{Draft, Step, scenario};
 use crate::load::own_keys::schemas;
 use crate::load::{pace, program};
-use crate::team::{TEAM, calls, liars};
+use crate::team::{TEAM, calls, liars, providers};
 
 /// The keys of protocols whose defaults have changed: the protocols, the key, and its earlier value in JSON.
 const OF_PROTOCOLS: [(&[&str], &str, &str); 5] = [
@@ -115,7 +115,8 @@ pub(crate) fn after_preset(draft: &mut Draft<Context>) -> Step {
     }
     let Some(workload) = derived::usual_workload(&mut draft.root, entry) else { return Ok(()) };
     keep(draft, "workload.timeout", json!(workload.timeout));
-    if workload.operations.is_empty() {
+    // A provider cannot delay calls at a fixed rate, so such a file was refused.
+    if workload.operations.is_empty() && !providers::apply(&draft.root) {
         keep(draft, "workload.rate", json!(workload.rate));
         keep(draft, "workload.start", json!(workload.start));
         keep(draft, "workload.until", json!(workload.until));
