@@ -41,7 +41,10 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
 
     let budget = match (args.events, args.max_time) {
         (Some(events), _) => Budget { events, ..Budget::ENDLESS },
-        (None, None) => Budget { work: SEARCH, ..Budget::ENDLESS },
+        (None, None) => match crate::testing::machines::written_runs(&scenario.points[0]) {
+            Some(runs) => Budget::of_file(Some(runs)),
+            None => Budget { work: SEARCH, ..Budget::ENDLESS },
+        },
         (None, Some(_)) => Budget::ENDLESS,
     };
     let (name, stopped) = (clean(&scenario.name), super::threads::interruption());
@@ -161,7 +164,7 @@ fn of_programs(
     let (searched, mut unwritten) =
         super::machines::search(scenario, (&options, jobs), format, terminal)?;
     if !searched.has_failed() {
-        if let Some(unmet) = unmet.filter(|it| it.status > searched.status()) {
+        if let Some(unmet) = unmet.filter(|it| it.status >= searched.status()) {
             return tell_unmet(&unmet, &same_search(args, edits, terminal), format, terminal);
         }
         unwritten.extend(super::machines::tell(&searched, format, terminal).err());

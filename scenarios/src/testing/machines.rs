@@ -156,7 +156,7 @@ fn task(
             return Err(Error::usage(message, "--seeds 100..200"));
         }
         Some(seeds) => (seeds.get(0), Some(seeds.len())),
-        None => (0, search["runs"].as_u64().or(has_job.then_some(RUNS_OF_A_JOB))),
+        None => (0, written_runs(point).or(has_job.then_some(RUNS_OF_A_JOB))),
     };
 
     let named = texts("faults");
@@ -175,6 +175,11 @@ fn task(
         kinds.push(*kind);
     }
     Ok((task, named.map(|_| kinds)))
+}
+
+/// The number of runs that a file of machines gives its search.
+pub(crate) fn written_runs(point: &Point) -> Option<u64> {
+    json!(point.simulation.config())["search"]["runs"].as_u64()
 }
 
 /// Replays the kept cases of a file, searches, and keeps what fails. It runs on the threads of the caller's pool.

@@ -174,6 +174,8 @@ runs = 1
     let line = format!("fuzz {words} rto<100ms --events 1");
     desk.says(&format!("{line} --format json"), 12, r#""exit_code": 12"#);
     desk.says(&format!("{line} --no-fail"), 0, "max rto < 100 ms");
+    // Without a budget of its own, the search has that of the file.
+    desk.says(&format!("fuzz {words} search.runs=3"), 0, "runs: 3 ");
 }
 
 #[test]
