@@ -60,7 +60,7 @@ fn a_height_of_tendermint_costs_as_many_messages_as_published() {
 fn a_view_of_hotstuff_costs_as_many_messages_as_published() {
     for n in [4, 7, 10] {
         let mut config = <HotStuff as Protocol>::Config::default();
-        config.leader_views = Some(1);
+        config.leader_views.replace(1);
         assert_eq!(messages::<HotStuff>(n, config), f64::from(4 * 2 * (n - 1)));
     }
 }

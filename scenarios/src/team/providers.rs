@@ -1,7 +1,9 @@
 //! The providers of a team's models: which settings make sense together, and what is assumed of the others.
 
 use records::guard::shielded;
+use serde::de::DeserializeOwned;
 use serde_json::json;
+use sim_core::call_failures::CallFailures;
 use sim_core::providers::Providers;
 use sim_core::section::keys_of;
 use sim_core::settings::Settings;
@@ -23,15 +25,18 @@ const CALLS_AROUND_OUTAGE: u64 = 3;
 
 /// The settings of a document; the defaults if one is wrong, which the protocol reports.
 pub(crate) fn read(root: &Settings) -> Providers {
-    let Some(workload) = root.get("workload") else { return Providers::default() };
-    let own =
-        keys_of::<Providers>().iter().filter_map(|key| Some((*key, plain(workload.get(key)?))));
+    part(root, keys_of::<Providers>())
+}
+
+fn part<T: DeserializeOwned + Default>(root: &Settings, keys: &[&'static str]) -> T {
+    let Some(workload) = root.get("workload") else { return T::default() };
+    let own = keys.iter().filter_map(|key| Some((*key, plain(workload.get(key)?))));
     serde_json::from_value(own.collect()).unwrap_or_default()
 }
 
 /// Whether a provider can delay or refuse calls.
 pub(crate) fn apply(root: &Settings) -> bool {
-    read(root).apply()
+    read(root).in_effect(&part(root, keys_of::<CallFailures>())).apply()
 }
 
 /// By when every agent has tried its provider again after an outage; zero without one.

@@ -210,8 +210,7 @@ fn the_setting_that_fixes_a_scenario_fixes_its_kept_case() {
         );
         desk.says(
             &format!("fuzz {scenario} {fix} --events 20000"),
-            // A quorum of all nodes tolerates no fault, so these few runs are all outside the fault model.
-            if scenario.starts_with("coordinators/") { 20 } else { 0 },
+            0,
             &format!("no longer fails with protocol.{fix}"),
         );
     });

@@ -208,7 +208,7 @@ impl<P: Protocol> TestCluster<P> {
         let verb = if joins { "add" } else { "remove" };
         self.note(format_args!("{node} is told to {verb} {member}"));
         self.handle(node, |state, ctx| {
-            state.on_notice(Notice::Member { node: member, joins }, ctx)
+            state.on_notice(Notice::Member { node: member, joins }, ctx);
         });
     }
 

@@ -280,7 +280,7 @@ pub struct Kv;
 impl Load {
     fn error(&self, _: Cluster) -> Option<(&'static str, String)> {
         let most = 1 << KEY_BITS;
-        let Load { keys, hot_keys, hot_share, .. } = self;
+        let Self { keys, hot_keys, hot_share, .. } = self;
         if !(1..=most).contains(keys) {
             return Some(("keys", format!("keys is {keys}, but must be from 1 to {most}")));
         }

@@ -339,7 +339,7 @@ pub struct Register;
 
 impl Load {
     fn error(&self, _: Cluster) -> Option<(&'static str, String)> {
-        let Load { keys, writers, read_levels, write_levels, prediction, .. } = self;
+        let Self { keys, writers, read_levels, write_levels, prediction, .. } = self;
         if !(1..=KEYS_MAX).contains(keys) {
             return Some(("keys", format!("keys is {keys}, but must be from 1 to {KEYS_MAX}")));
         }

@@ -81,7 +81,7 @@ impl Server {
         match message {
             Message::Signal(Signal::Gossip(beats)) => self.gossip.on_gossip(from, &beats, ctx),
             Message::Signal(Signal::GossipAnswer(beats)) => {
-                self.gossip.merge(&beats, Some(from), ctx)
+                self.gossip.merge(&beats, Some(from), ctx);
             }
             Message::Signal(Signal::Connect) | Message::Coordinate { .. }
                 if !self.gossip.is_ready(ctx) =>

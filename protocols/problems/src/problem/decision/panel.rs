@@ -173,7 +173,7 @@ impl Load {
                 self.fixed(cluster, None).into_iter().map(|it| it.map(opinion)).collect();
             let (changed, given) = (self.with_change(key), Given { opinions, truth: None });
             let case = Case::draw_given(changed.as_ref().unwrap_or(self), cluster, key, &given);
-            return Some(Load { case: Some(case), ..self.clone() });
+            return Some(Self { case: Some(case), ..self.clone() });
         };
         let (answers, options) = self.answered(cluster, &question);
         let place = |text: Option<u32>| options.iter().position(|known| Some(*known) == text);
@@ -197,7 +197,7 @@ impl Load {
             truth: truth.map(|place| Choice::new(place as u8, options.len() as u8)),
         };
         let names = options.iter().map(|text| question.table.texts[*text as usize].clone());
-        let mut load = Load { options: names.collect(), ..self.clone() };
+        let mut load = Self { options: names.collect(), ..self.clone() };
         load.case = Some(Case::draw_given(&load, cluster, key, &given));
         Some(load)
     }
