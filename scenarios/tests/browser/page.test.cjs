@@ -14,7 +14,8 @@ const synod = process.env.SYNOD ?? resolve(__dirname, "../../../target/debug/syn
 const folder = mkdtempSync(join(tmpdir(), "synod-page-"));
 let browser;
 
-const STALE = `title = "A <b>title</b> & \\"more\\""
+const STALE = `defaults = 7
+title = "A <b>title</b> & \\"more\\""
 horizon = "5s"
 protocol = { kind = "raft-kv", nodes = 3, reads = "lease", check_quorum = true, clock_drift_bound = "10%" }
 network = { latency = "1ms..5ms" }
