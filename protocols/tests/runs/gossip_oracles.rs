@@ -131,7 +131,7 @@ fn copies_of_infecting_and_dying_are_the_fan_out_times_the_informed() {
 fn a_ring_takes_at_least_half_as_many_rounds_as_it_has_nodes() {
     let on = |topology, degree| Config { topology, degree, ..Config::default() };
     let mut ring = epidemic(60, on(Topology::Ring, 2));
-    ring.setup.patience = Some(Duration::from_secs(9));
+    ring.setup.liveness_timeout = Some(Duration::from_secs(9));
     let [rounds] = means(&ring, ["rounds_all_count"], 10);
     assert!((30.0..60.0).contains(&rounds), "{rounds} rounds");
     let [random] = means(&epidemic(60, on(Topology::RandomRegular, 6)), ["rounds_all_count"], 10);

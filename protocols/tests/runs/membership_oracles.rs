@@ -96,7 +96,7 @@ fn synchrony_makes_the_detector_perfect_and_its_loss_is_seen() {
     swim.config.synchrony = Some(Duration::from_millis(40));
     swim.config.suspicion = 0;
     swim.setup.network.latency = Latency::Uniform(DurationRange::from_millis(1, 40));
-    swim.setup.patience = Some(Duration::from_secs(20));
+    swim.setup.liveness_timeout = Some(Duration::from_secs(20));
     let crash = FaultSpec::at(Duration::from_secs(5), Fault::crash(Target::Random(1)));
     swim.setup.faults = vec![crash.lasting(Duration::from_secs(10))];
     for seed in 0..50 {
@@ -117,7 +117,7 @@ fn synchrony_makes_the_detector_perfect_and_its_loss_is_seen() {
 fn whoever_leaves_while_it_stands_still_is_silent_afterwards() {
     fn check<P: sim_core::protocol::Protocol<Problem = Membership>>() {
         let mut setup = Setup::new(3, Duration::from_secs(60));
-        setup.patience = Some(Duration::from_secs(20));
+        setup.liveness_timeout = Some(Duration::from_secs(20));
         let target = Targets(vec![Target::Node(NodeId(0))]);
         let pause = FaultSpec::at(Duration::from_nanos(1_000_000), Fault::Pause { target });
         setup.faults = vec![pause.lasting(Duration::from_secs(3))];

@@ -26,7 +26,7 @@ fn company(attack: Attack, through: u32) -> Experiment<SecureMessaging> {
     let mut setup = Setup::new(8, Duration::from_secs(14));
     setup.network.latency =
         Latency::log_normal(Duration::from_millis(5), Duration::from_millis(60));
-    setup.patience = Some(Duration::from_secs(8));
+    setup.liveness_timeout = Some(Duration::from_secs(8));
     let target = Target::Node(NodeId(through)).into();
     let conduct = Some(AttackSpec::of(Strategy::Program));
     setup.faults.push(FaultSpec::at(Duration::ZERO, Fault::Corrupt { target, conduct }));

@@ -445,7 +445,7 @@ fn horizon_needed(outcome: &Outcome, setup: &Setup) -> Option<Duration> {
     };
     // Somebody asks again only a little later.
     let soon = |patience: Duration| Duration::from_nanos(patience.as_nanos() / 10);
-    setup.patience.map(|patience| faults_end + patience + soon(patience))
+    setup.liveness_timeout.map(|patience| faults_end + patience + soon(patience))
 }
 
 /// How much the strikes of one kind changed in a run; `None` if it is not in the schedule.

@@ -10,7 +10,6 @@ use sim_core::settings::{Origin, Settings, SettingsError, SettingsErrorKind, Val
 
 use crate::base::lists::distinct;
 use crate::base::registry;
-use crate::base::setting_names::as_written;
 use crate::base::sources::Sources;
 
 const WRONG_VALUE: &str = "wrong value for";
@@ -147,7 +146,6 @@ impl Diagnostic {
                     (source.name.as_str(), line, within)
                 }
             });
-        let title = as_written(&title, place.as_ref().map_or("", |(_, line, _)| line));
         let mut group = Level::ERROR
             .primary_title(title.as_str())
             .id(self.code)

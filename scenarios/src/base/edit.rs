@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use serde_json::Value as Json;
 
-use crate::base::setting_names::stored;
+use crate::base::setting_names::path_of;
 use crate::base::values::inline;
 
 /// One setting, or one axis. It is displayed as the argument of `--set` or `--over`, which is also its stored form.
@@ -45,9 +45,9 @@ impl Edit {
         Self { path: path.to_owned(), value: Some(value.to_string()), origin: Origin::Command }
     }
 
-    /// The stored path of the setting, whichever of its names was used.
+    /// The path of the setting, also if its short name was used.
     pub(crate) fn path(&self) -> &str {
-        stored(self.path.trim())
+        path_of(self.path.trim())
     }
 
     pub(crate) fn value(&self) -> &str {

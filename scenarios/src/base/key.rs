@@ -127,6 +127,7 @@ keys! {
     LIMITS = "limits": Limits, System;
     /// Longest time for which a run is watched after its measurements; 1s by default.
     LINGER = "linger": Duration, Timing;
+    /// Liveness timeout after GST.
     LIVENESS_TIMEOUT = "liveness_timeout": Duration, System;
     MATRIX = "matrix": Json, System;
     MECHANISM = "mechanism": Json, System;
@@ -136,7 +137,6 @@ keys! {
     NETWORK = "network": NetworkSpec, Timing;
     /// Order of events that a run follows instead of the clock, as `synod explore` writes it.
     ORDER = "order": Vec<String>, System;
-    PATIENCE = "patience": Duration, System;
     PER_YEAR = "per_year": Json, Yearly;
     PROFILE = "profile": Json, System;
     PROTOCOL = "protocol": Json, System;

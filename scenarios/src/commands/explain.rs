@@ -12,7 +12,7 @@ use crate::arguments::{ExplainArgs, Format};
 use crate::base::diagnostic::{clean, did_you_mean};
 use crate::base::error::Error;
 use crate::base::registry;
-use crate::base::setting_names::stored;
+use crate::base::setting_names::path_of;
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
 use crate::load::catalog;
@@ -75,7 +75,7 @@ pub(crate) fn explain(
     flatten("", &resolved, &mut settings);
     let named = quorums::of(first);
     let asks_quorums = args.section.as_deref() == Some("quorum") && !named.is_empty();
-    let section = args.section.as_deref().map(stored);
+    let section = args.section.as_deref().map(path_of);
     if let Some(section) = section.filter(|_| !asks_quorums) {
         settings.retain(|(path, _)| {
             let rest = path.strip_prefix(section);
@@ -122,11 +122,7 @@ pub(crate) fn explain(
                 Some(need) => from += &format!("; {need}"),
                 None => {}
             }
-            let mut names =
-                crate::base::setting_names::NAMES.into_iter().chain([("duration", "horizon")]);
-            let path = names
-                .find(|(_, stored)| stored == path)
-                .map_or(path.as_str(), |(current, _)| current);
+            let path = if path == "horizon" { "duration" } else { path };
             (format!("{path} = {}", inline(value)), from)
         })
         .collect();

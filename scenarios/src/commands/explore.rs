@@ -220,7 +220,8 @@ fn document(found: &Found, protocol: &str, code: u8) -> Json {
 }
 
 /// Keys that have no meaning for one order of events.
-const OF_TIMES: [&str; 7] = ["gst", "delta", "patience", "recovery", "clock", "cost", "fault"];
+const OF_TIMES: [&str; 7] =
+    ["gst", "delta", "liveness_timeout", "recovery", "clock", "cost", "fault"];
 
 /// The scenario that follows a failing order, and expects what it shows.
 fn written(point: &Point, seed: u64, failure: &Failure, bounds: &Bounds) -> String {

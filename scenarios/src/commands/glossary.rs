@@ -2,7 +2,7 @@
 
 use super::list;
 use super::screen::WIDTH;
-use crate::base::setting_names::{NAMES, SHORT, stored};
+use crate::base::setting_names::{SHORT, path_of};
 use crate::base::terminal::wrapped;
 use crate::base::{glossary, registry};
 use crate::load::flags;
@@ -151,14 +151,13 @@ fn listed(word: &str, is_verbose: bool) -> Vec<String> {
         path.rsplit('.').next().unwrap_or(path)
     }
     let mut lines = defined(word);
-    let mut renamed = NAMES.into_iter().chain([("duration", "horizon")]);
     let is_short = SHORT.iter().any(|(name, path)| *name == word && path.contains('.'));
-    let name = if let Some((now, _)) = renamed.find(|(_, old)| [*old, last(old)].contains(&word)) {
-        lines.push(format!("{word} is the earlier name of `{now}`; both work"));
-        last(now)
+    let name = if word == "horizon" {
+        lines.push("horizon is another name of `duration`; both work".to_owned());
+        "duration"
     } else if is_short {
-        lines.push(format!("{word} is short for the setting `{}`", stored(word)));
-        last(stored(word))
+        lines.push(format!("{word} is short for the setting `{}`", path_of(word)));
+        last(path_of(word))
     } else if crate::load::form::is_exit(word) {
         lines.push(format!("{word} is a crash with how = \"{word}\""));
         "how"
@@ -169,14 +168,14 @@ fn listed(word: &str, is_verbose: bool) -> Vec<String> {
     if let Some(metric) = phrase::metric(word).filter(|it| *it != name) {
         all.extend(list::meanings(metric, is_verbose));
     }
-    if let Some((section, _)) = stored(word).split_once('.') {
+    if let Some((section, _)) = path_of(word).split_once('.') {
         all.sort_by_key(|(kind, _)| !(kind.starts_with("a key of") && kind.contains(section)));
     }
     let mut all = all.into_iter();
     if let Some((kind, best)) = all.next() {
         lines.extend(best);
         let default =
-            list::applying(EXAMPLE, stored(word)).filter(|_| kind.starts_with("a key of"));
+            list::applying(EXAMPLE, path_of(word)).filter(|_| kind.starts_with("a key of"));
         lines.extend(default.map(|default| format!("  Default, for {EXAMPLE}: {default}")));
     }
     let others: Vec<String> = all.map(|(kind, _)| kind).collect();

@@ -105,7 +105,7 @@ fn written_out(test: &Test, command: &[String], is_virtual: bool) -> Vec<String>
         words.push("network.fifo=true".to_owned());
     }
     // The final reads then come 10 s after the last request.
-    words.extend(["patience=9s".to_owned(), "linger=0ms".to_owned()]);
+    words.extend(["liveness_timeout=9s".to_owned(), "linger=0ms".to_owned()]);
     if !test.nemesis.is_empty() && nodes > 1 {
         // At least one partition fits into the time of the requests.
         let each = millis(test.nemesis_interval).min(limit / 2).max(2);

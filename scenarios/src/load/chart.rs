@@ -386,7 +386,7 @@ pub(crate) fn varied(points: &[Point]) -> Vec<String> {
 
 /// The path that a name means: the whole, or its last part if no other ends so.
 pub(crate) fn path<'a>(name: &str, varied: &'a [String]) -> Option<&'a String> {
-    let whole = varied.iter().find(|path| *path == crate::base::setting_names::stored(name));
+    let whole = varied.iter().find(|path| *path == crate::base::setting_names::path_of(name));
     let is_end = |path: &&String| path.rsplit('.').next() == Some(name);
     let mut ends = varied.iter().filter(is_end);
     whole.or_else(|| ends.next().filter(|_| ends.next().is_none()))

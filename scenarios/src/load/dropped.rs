@@ -4,7 +4,7 @@ use serde::Serialize;
 use sim_core::settings::Settings;
 
 use crate::base::lists::distinct;
-use crate::base::setting_names::{NAMES, short_setting};
+use crate::base::setting_names::short_setting;
 use crate::base::values::{inline, plain};
 use crate::load::point::Point;
 
@@ -19,9 +19,7 @@ pub(crate) struct Dropped {
 
 impl Dropped {
     pub(crate) fn new(path: &str, value: &Settings) -> Self {
-        let renamed = NAMES.into_iter().find(|(_, stored)| *stored == path);
-        let setting = renamed.map_or_else(|| short_setting(path), |(current, _)| current);
-        Self { setting: setting.to_owned(), value: inline(&plain(value)) }
+        Self { setting: short_setting(path).to_owned(), value: inline(&plain(value)) }
     }
 }
 

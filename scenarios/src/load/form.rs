@@ -8,7 +8,7 @@ use sim_core::setup::region_of;
 
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items_mut, leaves, splice, table, take, text_of, word};
-use crate::base::setting_names::{SHORT, SHORT_IN_FILES, path_in_file, stored};
+use crate::base::setting_names::{SHORT, SHORT_IN_FILES, path_in_file, path_of};
 use crate::base::sources::Sources;
 
 /// The target that stands for one point for each region.
@@ -151,13 +151,16 @@ fn matrix(root: &mut Settings, sources: &mut Sources, wrong: &mut Vec<Diagnostic
     let mut axes = leaves("", &matrix.settings);
     axes.sort_by_key(|(_, field)| sources.find(field.key).map(|(_, span)| span.start));
     let axes = axes.into_iter().map(|(name, Field { key, settings })| {
-        (path_of(&name, settings), Field { key: sources.again(*key), settings: settings.clone() })
+        (
+            path_for_value(&name, settings),
+            Field { key: sources.again(*key), settings: settings.clone() },
+        )
     });
     matrix.settings.value = Value::Table(axes.collect());
     move_to(root, ("matrix", "sweep.over"), matrix, wrong);
 }
 
-fn path_of(name: &str, value: &Settings) -> String {
+fn path_for_value(name: &str, value: &Settings) -> String {
     if name == "protocol" && is_names(value) { "protocol.kind" } else { path_in_file(name) }
         .to_owned()
 }
@@ -166,7 +169,7 @@ fn path_of(name: &str, value: &Settings) -> String {
 pub(crate) fn by_paths(condition: &mut Settings) {
     let Value::Table(fields) = &mut condition.value else { return };
     let named = std::mem::take(fields).into_iter();
-    *fields = named.map(|(name, field)| (path_of(&name, &field.settings), field)).collect();
+    *fields = named.map(|(name, field)| (path_for_value(&name, &field.settings), field)).collect();
 }
 
 /// The names of the regions of a document.
@@ -258,7 +261,7 @@ fn as_zone(target: &mut Settings, sites: &[String]) {
 /// protocol or the workload.
 pub(crate) fn is_reserved(word: &str) -> bool {
     crate::systems::is_scenario_key(word)
-        || stored(word) != word
+        || path_of(word) != word
         || ["at", "for", "every", "until", "lie", "kill", "stop", "tolerates"].contains(&word)
         || FaultKind::ALL.iter().any(|info| info.name == word)
 }

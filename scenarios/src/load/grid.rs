@@ -12,6 +12,7 @@ use crate::base::document::leaves;
 use crate::base::edit::Edit;
 use crate::base::key;
 use crate::base::sources::Sources;
+use crate::load::migrate;
 
 /// A path into the scenario and the values that it takes.
 #[derive(Clone, PartialEq, Debug)]
@@ -112,7 +113,7 @@ pub(crate) fn axis(edit: &Edit, sources: &mut Sources) -> Result<Axis, Vec<Diagn
     if values.is_empty() {
         return Err(vec![empty(path.trim(), whole)]);
     }
-    Ok(Axis { path: edit.path().to_owned(), origin, values })
+    Ok(Axis { path: migrate::names::current(edit.path()).to_owned(), origin, values })
 }
 
 /// Whether this is `lo..hi` of plain numbers or per cents, which no setting takes for a value.

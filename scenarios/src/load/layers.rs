@@ -3,4 +3,4 @@
 //! These are the public paths of what the passes of `draft` are made of.
 
 pub(crate) use crate::load::draft::LayerError;
-pub(crate) use crate::load::draft::file::{Chain, extended, unify_names};
+pub(crate) use crate::load::draft::file::{Chain, extended};

@@ -178,7 +178,7 @@ pub(super) fn complete(root: &mut Settings, entry: &Entry, errors: &mut Vec<Diag
     }
     set_default(root, "workload.timeout", &json!(timescale));
     set_default(root, "linger", &json!(timescale));
-    set_default(root, "patience", &json!(timescale * PATIENCE));
+    set_default(root, "liveness_timeout", &json!(timescale * PATIENCE));
     match serde_json::from_value::<Duration>(config[JOB]["deadline"].clone()) {
         Ok(deadline) => await_job(root, &config, deadline + timescale * 2 * PATIENCE),
         Err(_) => end_load_in_time(root, timescale),

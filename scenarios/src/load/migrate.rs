@@ -5,6 +5,7 @@
 
 pub(crate) mod cases;
 pub(crate) mod defaults;
+pub(crate) mod names;
 pub(crate) mod recipes;
 pub(crate) mod repairs;
 pub(crate) mod rules;

@@ -555,7 +555,7 @@ fn setup(root: &Settings, errors: &mut Vec<Diagnostic>) -> Option<(Setup, Vec<us
     }
     setup.recovery = section(root, "recovery", errors).unwrap_or_default();
     setup.delta = section(root, "delta", errors);
-    setup.patience = section(root, "patience", errors);
+    setup.liveness_timeout = section(root, "liveness_timeout", errors);
     setup.linger = section(root, "linger", errors).unwrap_or(LINGER);
     setup.order = section(root, "order", errors);
     setup.check = checked(root, errors);
@@ -711,7 +711,7 @@ fn resolve(entry: &Entry, simulation: &dyn Simulation, allow_unsafe: bool) -> Js
         "horizon": setup.horizon,
         "gst": setup.gst,
         "delta": setup.delta,
-        "patience": setup.patience,
+        "liveness_timeout": setup.liveness_timeout,
         "linger": setup.linger,
         "recovery": setup.recovery,
         "budget": match setup.excess {

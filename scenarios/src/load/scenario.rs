@@ -36,6 +36,7 @@ use crate::load::exclude;
 use crate::load::expect::{self, Expectation};
 use crate::load::grid::{self, Axis};
 use crate::load::layers::{Chain, LayerError, extended};
+use crate::load::migrate;
 use crate::load::open::RUNS_FOR_RARE_PATHS;
 use crate::load::panels;
 use crate::load::point::{self, Point, plain};
@@ -403,7 +404,7 @@ fn read(
     };
     let is_fixed = |axis: &Axis| {
         let mut set = edits.set.iter().filter(|it| !it.value().contains(form::EACH_REGION));
-        set.any(|edit| decides(edit.path(), axis))
+        set.any(|edit| decides(migrate::names::current(edit.path()), axis))
     };
     let mut fixed: Vec<String> =
         axes.iter().filter(|axis| is_fixed(axis)).map(|axis| axis.path.clone()).collect();

@@ -10,11 +10,10 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde_json::{Map, Value as Json, json};
 use sim_core::fault::{FaultKind, FaultSpec, ProfileSpec};
 use sim_core::simulation::Entry;
-use sim_core::time::Duration;
 use sim_core::workload::Workload;
 
 use crate::base::key::{self, Declared};
-use crate::base::setting_names::{NAMES, SHORT, SHORT_IN_FILES};
+use crate::base::setting_names::{SHORT, SHORT_IN_FILES};
 use crate::load::expect;
 use crate::load::flags;
 use crate::load::machines;
@@ -33,7 +32,6 @@ pub(crate) fn of_scenarios(entries: &[Entry]) -> Json {
     }
     let mut properties = properties(&mut generator, entries);
     definitions.extend(generator.take_definitions(true));
-    name_limits(&mut definitions);
     allow_files(&mut definitions);
     name_keys(&mut definitions);
     allow_short_form(&mut properties, &mut definitions, entries);
@@ -74,7 +72,7 @@ fn allow_short_form(top: &mut Json, definitions: &mut Map<String, Json>, entries
     }
     top["nodes"] = nodes();
     top["duration"] = top["horizon"].clone();
-    top["horizon"] = deprecated(&top["duration"], "duration");
+    top["horizon"]["description"] = "Another name of `duration`.".into();
     let name = json!({ "enum": entries.iter().map(|entry| entry.name).collect::<Vec<_>>() });
     or(&mut top["protocol"], &json!({ "anyOf": [name, { "type": "array", "items": name }] }));
     let lines = top["expect"]["items"].clone();
@@ -160,29 +158,6 @@ fn allow_files(definitions: &mut Map<String, Json>) {
         });
     }
     definitions.get_mut("Latency").into_iter().for_each(|latency| widen(latency, file::<Delays>()));
-}
-
-/// Describes each limit under its current name, and the stored name as the old one.
-fn name_limits(definitions: &mut Map<String, Json>) {
-    let limits = definitions.get_mut("Limits").and_then(|limits| limits.get_mut("properties"));
-    let Some(limits) = limits.and_then(Json::as_object_mut) else { return };
-    for (current, stored) in NAMES {
-        let names = (current.strip_prefix("limits."), stored.strip_prefix("limits."));
-        if let (Some(current), Some(stored)) = names
-            && let Some(limit) = limits.get(stored).cloned()
-        {
-            limits.insert(stored.to_owned(), deprecated(&limit, current));
-            limits.insert(current.to_owned(), limit);
-        }
-    }
-}
-
-/// The schema of a setting under its old name.
-fn deprecated(schema: &Json, current: &str) -> Json {
-    let mut old = schema.clone();
-    old["description"] = format!("Old name of `{current}`.").into();
-    old["deprecated"] = true.into();
-    old
 }
 
 /// What a protocol reads of `[protocol]` and its problem of `[workload]`, beside the keys that all
@@ -325,7 +300,6 @@ fn one_protocol(entries: &[Entry]) -> Json {
 
 /// What stands at the top of a file.
 fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
-    let time = generator.subschema_for::<Duration>().to_value();
     let said = |of: &Json, what: &str| json!({ "allOf": [of], "description": what });
     let section = |schema: Schema, what: &str| said(&schema.to_value(), what);
     let fault = generator.subschema_for::<FaultSpec>().to_value();
@@ -333,7 +307,6 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
     let entry = json!({ "if": { "required": ["profile"] }, "then": profile, "else": fault });
     let one = one_protocol(entries);
     let expectation = expect::schema(generator).to_value();
-    let timeout = said(&time, "Liveness timeout after GST.");
     let mut keys = json!({
         "answer": {
             "type": ["string", "array"],
@@ -348,8 +321,6 @@ fn properties(generator: &mut SchemaGenerator, entries: &[Entry]) -> Json {
                 "expect": { "type": "array", "items": expectation },
             },
         },
-        "liveness_timeout": timeout,
-        "patience": deprecated(&timeout, "liveness_timeout"),
         "budget": {
             "anyOf": [{ "type": "integer", "minimum": 0 }, { "type": "string", "pattern": "^(\\+[0-9]+|none)$" }],
             "description": "Maximum of nodes down or corrupt at once; what the protocol tolerates by default, or so many more: \"+1\". \"none\" lifts an inherited one.",

@@ -5,7 +5,7 @@ use sim_core::settings::Settings;
 use crate::base::diagnostic::{Diagnostic, clean, did_you_mean};
 use crate::base::document::text_of;
 use crate::base::registry;
-use crate::base::setting_names::stored;
+use crate::base::setting_names::path_of;
 use crate::load::phrase;
 use crate::load::regions::one_or_more;
 
@@ -41,8 +41,8 @@ pub(crate) struct Template(pub(crate) Vec<Part>);
 
 fn part(name: &str) -> Result<Part, String> {
     let properties = || registry::entries().iter().flat_map(|entry| entry.properties).copied();
-    let setting = (name.contains('.') || stored(name) != name)
-        .then(|| Part::Setting(stored(name).to_owned()));
+    let setting = (name.contains('.') || path_of(name) != name)
+        .then(|| Part::Setting(path_of(name).to_owned()));
     let known = match name {
         "agents" => Some(Part::Agents),
         "byzantine" => Some(Part::Byzantine),

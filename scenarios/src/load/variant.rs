@@ -13,7 +13,7 @@ use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{entry_mut, merge, splice, take, text_of};
 use crate::base::edit::Edit;
 use crate::base::registry;
-use crate::base::setting_names::{first_step, path_in_file, stored};
+use crate::base::setting_names::{first_step, path_in_file, path_of};
 use crate::base::values::settings;
 use crate::load::flags;
 use crate::load::identity::RESOLVED_FROM;
@@ -71,7 +71,7 @@ impl<'a> Variant<'a> {
 
     /// The system whose preset it has.
     pub(crate) fn system(&self) -> Option<&'static str> {
-        let like = self.settings.iter().rfind(|(key, _)| stored(key) == "protocol.like");
+        let like = self.settings.iter().rfind(|(key, _)| path_of(key) == "protocol.like");
         systems::find(like.map_or(self.base, |(_, name)| name)).map(|system| system.name)
     }
 
@@ -90,7 +90,7 @@ impl<'a> Variant<'a> {
         let vocabulary = Vocabulary::of(self.entry);
         let meant = vocabulary.by_value(key, value).or_else(|| vocabulary.translate(key));
         let key = meant.as_deref().unwrap_or(key);
-        if stored(key) != key || key.contains('.') {
+        if path_of(key) != key || key.contains('.') {
             return key.to_owned();
         }
         format!("{}.{key}", vocabulary.section(key).unwrap_or("protocol"))

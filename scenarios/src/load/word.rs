@@ -11,7 +11,7 @@ use super::fault_defaults::{defaults, names_leader, without_leader};
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::registry::{self, services};
-use crate::base::setting_names::{first_step, short_setting, stored};
+use crate::base::setting_names::{first_step, path_of, short_setting};
 use crate::formats::answers::LISTS;
 use crate::load::flags;
 use crate::load::form::{LIE, TIMES, is_fault_key, kind, main_key};
@@ -126,8 +126,8 @@ pub(crate) fn read(
     let is_setting = is_scenario_key(first_step(key)) || key == crate::load::grid::TOLERATES;
     if !is_setting && is_limit {
         before.push(Word::Expectation { name: key.to_owned(), phrase: value.to_owned() });
-    } else if is_setting || stored(key) != key {
-        before.push(Word::Setting { path: stored(key).to_owned(), value: value.to_owned() });
+    } else if is_setting || path_of(key) != key {
+        before.push(Word::Setting { path: path_of(key).to_owned(), value: value.to_owned() });
     } else if let Some(fault) = before.last_mut().filter(|it| it.takes(key)) {
         fault.set(key, value);
     } else if key == CUT {
@@ -359,13 +359,11 @@ impl Word {
         })
     }
 
-    /// Makes such a name mean the key of the protocol, where the other setting cannot take its value or has no effect:
-    /// `patience` is a time, and nobody retries the requests of a failure detector.
+    /// Makes `timeout` mean the key of a failure detector, whose requests nobody retries.
     pub(crate) fn settle_clash(&mut self, entry: &Entry) {
-        let Self::Setting { path, value } = self else { return };
+        let Self::Setting { path, .. } = self else { return };
         let name = short_setting(path).to_owned();
-        let is_meant = name == "patience" && value.contains(['[', '%'])
-            || name == "timeout" && entry.problem == "membership";
+        let is_meant = name == "timeout" && entry.problem == "membership";
         if is_meant && Vocabulary::of(entry).section(&name) == Some("protocol") {
             *path = format!("protocol.{name}");
         }

@@ -349,7 +349,7 @@ impl Trials<'_> {
             ("gst", json!("never")),
             ("linger", json!("0s")),
             // The reads that end a run would wait behind it for so long.
-            ("patience", json!("1ms")),
+            ("liveness_timeout", json!("1ms")),
         ]);
         let point = at_rate(self.point, rate, &changes)?;
 

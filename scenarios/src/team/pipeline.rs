@@ -74,7 +74,7 @@ pub(super) fn describe(case: &mut Case<'_>) {
     }
     let wait = longest.min(Duration::from_nanos(Duration::LONGEST.as_nanos() / 4));
     let patience = Duration::from_secs(wait.as_nanos() / 1_000_000_000 + 10);
-    case.set_default("patience", &json!(patience));
+    case.set_default("liveness_timeout", &json!(patience));
 
     for place in 0..faults {
         let fault = |key: &str| format!("fault[{place}].{key}");

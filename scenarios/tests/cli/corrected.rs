@@ -76,7 +76,7 @@ fn a_torn_record_takes_no_node_out() {
             "workload.start = \"0s\""
         };
         let text = format!(
-            "defaults = 8\nprotocol = \"{kind}\"\nnodes = {nodes}\nsync = \"5ms\"\n{start}\n\
+            "protocol = \"{kind}\"\nnodes = {nodes}\nsync = \"5ms\"\n{start}\n\
              fault = [{{ at = \"{at}\", kind = \"crash\", target = \"all\", keeps = \"torn\", for = \"100ms\" }}]\n"
         );
         let fails = |run: Outcome| {
@@ -84,13 +84,20 @@ fn a_torn_record_takes_no_node_out() {
                 || value(&run, "ops_refused_count") + value(&run, "undecided_nodes_count") > 0.0
         };
         assert!(!(0..5).any(|seed| fails(run(&text, seed))), "{text}");
+
+        let scenario = of_text("torn", &text).unwrap_or_else(|_| panic!("invalid:\n{text}"));
+        let tears = |seed| {
+            let (_, trace) = scenario.points[0].simulation.trace(seed);
+            trace.steps.iter().any(|step| step.to_string().contains("is torn"))
+        };
+        assert!((0..5).any(tears), "nothing is torn in {text}");
     }
 }
 
 #[test]
 fn a_synced_record_that_is_damaged_is_not_dropped_as_torn() {
     // A replica that cannot read all that it wrote must not make updates of its own.
-    let text = "defaults = 8\nprotocol = \"crdt\"\nnodes = 1\n\
+    let text = "protocol = \"crdt\"\nnodes = 1\n\
                 fault = [{ at = \"2s\", kind = \"disk-corrupt\", target = \"n0\", records = 1 },\n\
                 { at = \"3s\", kind = \"crash\", target = \"n0\", keeps = \"torn\", for = \"100ms\" }]\n";
     let rotten = run(text, 0);

@@ -8,7 +8,7 @@ const CASES: &[(&str, i32, &str)] = &[
         "nobody is left",
         11,
         r##"horizon = "14s"
-patience = "4s"
+liveness_timeout = "4s"
 budget = 5
 protocol = { kind = "raft", nodes = 5 }
 workload.rate = "5/s"
@@ -375,7 +375,7 @@ rate = "10/s"
         "a majority stands still",
         11,
         r##"horizon = "16s"
-patience = "4s"
+liveness_timeout = "4s"
 budget = 5
 protocol = { kind = "raft", nodes = 5 }
 workload.rate = "10/s"

@@ -552,7 +552,7 @@ fn a_client_can_be_a_command_for_each_operation() {
 fn a_command_that_hangs_is_killed_and_may_have_had_an_effect() {
     let desk = desk_with("machines-hanging", &COMMANDS.replace(">>all", ">>all; sleep 9"));
     let words = "perhaps with an effect: its command was killed after the `timescale` of 1s";
-    desk.says("trace cluster.toml --seed 0 rate=1/s patience=2s", 0, words);
+    desk.says("trace cluster.toml --seed 0 rate=1/s liveness_timeout=2s", 0, words);
 }
 
 #[test]

@@ -360,7 +360,7 @@ fn a_word_is_explained_and_a_quick_look_takes_a_tenth_of_the_seeds() {
         [
             ("failover_ms", "without a leader"),
             ("disk-stall", "no sync completes"),
-            ("patience", "earlier name of `liveness_timeout`"),
+            ("horizon", "another name of `duration`"),
             ("election_timeout", "Time without a message from a leader"),
         ],
     ) {

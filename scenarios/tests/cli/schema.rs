@@ -71,26 +71,6 @@ fn what_a_reader_refuses_at_a_glance_the_schema_refuses_too() {
 }
 
 #[test]
-fn an_old_name_of_a_setting_is_valid_and_marked_as_deprecated() {
-    let desk = Desk::new("schema_names");
-    let checker = Checker::new(&desk);
-    for names in [["liveness_timeout", "fault_events"], ["patience", "strikes"]] {
-        let [timeout, events] = names;
-        let text = format!("{timeout} = \"3s\"\n{VOTE}\n[limits]\n{events} = 9\n");
-        assert_eq!(checker.error(&text), None, "{names:?}");
-    }
-    let schema: Json = serde_json::from_str(&desk.synod(&["schema"]).exits(0).out).expect("JSON");
-    let limits = &schema["definitions"]["Limits"]["properties"];
-    for (table, current, old) in [
-        (&schema["properties"], "liveness_timeout", "patience"),
-        (limits, "fault_events", "strikes"),
-    ] {
-        assert_eq!(table[old]["deprecated"], true, "{old}");
-        assert!(table[current]["deprecated"].is_null() && table[current].is_object(), "{current}");
-    }
-}
-
-#[test]
 fn every_shell_completes_every_verb_and_every_verb_has_its_page() {
     let desk = Desk::new("manual");
     let help = desk.synod(&["help", "--all"]).exits(0).out;

@@ -179,7 +179,7 @@ fn both_names_of_a_setting_are_one_setting_everywhere() {
     let explained = |text: &str, more: &[&str]| {
         desk.put("vote.toml", text);
         let said = desk.synod(&[&["explain", "vote.toml"], more].concat()).exits(0).out;
-        said.replace("liveness_timeout", "patience").replace("fault_events", "strikes")
+        said.replace("patience=", "liveness_timeout=").replace("strikes=", "fault_events=")
     };
     let with = |[timeout, events]: [&str; 2]| {
         let profile = format!("[profile.ci]\n{timeout} = \"4s\"\nlimits.{events} = 8\n");
@@ -191,18 +191,21 @@ fn both_names_of_a_setting_are_one_setting_everywhere() {
             explained(&text, &[]),
             explained(&text, &["--profile", "ci"]),
             explained(&text, &["--set", &set, "--over", &over]),
-            explained(&text, &["--section", timeout]),
         ]
     };
     let old = with(["patience", "strikes"]);
     assert_eq!(with(["liveness_timeout", "fault_events"]), old);
-    assert!(old[0].contains("patience = \"3s\"") && old[0].contains("limits.strikes: 5, 6"));
-    assert!(old[1].contains("patience = \"4s\"") && old[2].contains("limits.strikes: 3, 4"));
-    // What is stored has the old names.
-    let sweep = ["sweep", "vote.toml", "--seeds", "0..2", "--no-figures"];
-    desk.synod(&sweep).exits(0);
+    assert!(old[0].contains("liveness_timeout = \"3s\"") && old[0].contains("fault_events: 5, 6"));
+    assert!(old[1].contains("liveness_timeout = \"4s\"") && old[2].contains("fault_events: 3, 4"));
+
+    // What is stored has today's names.
+    desk.put("vote.toml", format!("patience = \"3s\"\n{VOTE}"));
+    desk.says("sweep vote.toml --seeds 0..2 --no-figures", 0, "PASS");
     let stored = desk.text("results/latest/scenario.resolved.toml");
-    assert!(stored.contains("patience = \"3s\"") && !stored.contains("liveness"), "{stored}");
+    assert!(
+        stored.contains("liveness_timeout = \"3s\"") && !stored.contains("patience"),
+        "{stored}"
+    );
 }
 
 #[test]
@@ -219,7 +222,6 @@ fn both_names_in_one_file_are_an_error_at_both_places() {
     desk.put("vote.toml", format!("{VOTE}\n[limits]\nfault_events = 1\nstrikes = 1\n"));
     let said = desk.synod(&["run", "vote.toml"]).exits(3);
     assert!(said.err.contains("`limits.strikes` (vote.toml:"), "{}", said.err);
-    // A wrong value is reported under the name that was written.
     desk.put("vote.toml", format!("liveness_timeout = 3\n{VOTE}"));
     let said = desk.synod(&["run", "vote.toml"]).exits(3);
     assert!(said.err.contains("wrong value for `liveness_timeout`"), "{}", said.err);

@@ -36,7 +36,7 @@ pub struct Setup {
     /// Upper bound on the delay of messages sent after GST; `None` for no bound.
     pub delta: Option<Duration>,
     /// Liveness timeout after GST; `None` for 20 times the longest timer that was armed.
-    pub patience: Option<Duration>,
+    pub liveness_timeout: Option<Duration>,
     /// Longest time for which a run is watched after its measurements: clients make no more requests,
     /// no fault begins, and what was sent before still arrives.
     pub linger: Duration,
@@ -94,7 +94,7 @@ impl Setup {
             gst: Gst::Auto,
             recovery: Recovery::All,
             delta: None,
-            patience: None,
+            liveness_timeout: None,
             linger: Duration::ZERO,
             network: NetworkSpec::default(),
             disk: DiskSpec::default(),
@@ -299,13 +299,17 @@ pub struct Limits {
     /// Maximum events in the queue, held messages included; reason if exceeded: `memory`.
     pub queue: u32,
     /// Maximum number of injected faults; reason if exceeded: `strikes`.
-    #[serde(alias = "fault_events")]
-    pub strikes: u32,
+    pub fault_events: u32,
 }
 
 impl Default for Limits {
     fn default() -> Self {
-        Self { events: 2_000_000, events_per_instant: 100_000, queue: 1_000_000, strikes: 10_000 }
+        Self {
+            events: 2_000_000,
+            events_per_instant: 100_000,
+            queue: 1_000_000,
+            fault_events: 10_000,
+        }
     }
 }
 

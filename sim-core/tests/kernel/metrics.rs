@@ -37,7 +37,7 @@ fn latency_counts_from_the_intended_start_over_retries() {
 #[test]
 fn operations_that_were_never_answered_are_slower_than_all_others() {
     let mut toy = toy();
-    toy.setup.patience = Some(Duration::from_secs(1));
+    toy.setup.liveness_timeout = Some(Duration::from_secs(1));
     toy.setup.budget = Some(2);
     toy.workload.requests = None;
     toy.workload.rate = Some("500/s".parse().expect("a rate"));

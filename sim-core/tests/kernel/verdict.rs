@@ -18,7 +18,7 @@ use sim_core::time::{Duration, DurationRange};
 #[test]
 fn a_lost_majority_stalls_and_the_assumptions_are_exceeded() {
     let mut toy = toy();
-    toy.setup.patience = Some(ms(500));
+    toy.setup.liveness_timeout = Some(ms(500));
     toy.setup.budget = Some(2);
     toy.setup.faults = vec![crash(100, Target::Majority)];
     let run = toy.run(1);
@@ -30,7 +30,7 @@ fn a_lost_majority_stalls_and_the_assumptions_are_exceeded() {
 fn what_cannot_be_judged_in_time_is_not_a_pass() {
     let mut toy = toy();
     toy.setup.network.latency = Latency::Constant(ms(1_500));
-    toy.setup.patience = Some(Duration::from_secs(10));
+    toy.setup.liveness_timeout = Some(Duration::from_secs(10));
     let run = toy.run(1);
     assert_eq!((run.verdict, run.reason.as_str()), (Verdict::Inconclusive, "short_horizon"));
 }
@@ -55,7 +55,7 @@ fn bounds_end_a_run_without_a_verdict() {
     spinning.setup.limits.events_per_instant = u64::MAX;
     assert_eq!(spinning.run(1).reason, "event_cap");
     let mut stormy = toy();
-    stormy.setup.limits.strikes = 3;
+    stormy.setup.limits.fault_events = 3;
     let storm = crash(100, node(1)).lasting(ms(1));
     stormy.setup.faults =
         vec![FaultSpec { every: Some(DurationRange::from_millis(2, 2)), ..storm }];
@@ -72,7 +72,7 @@ fn a_panic_of_the_protocol_is_a_verdict() {
     toy.config.panics = true;
     // Whatever was asked waits longer than anybody should, but nobody checkers half a run.
     toy.setup.network.latency = Latency::Constant(ms(100));
-    toy.setup.patience = Some(ms(1));
+    toy.setup.liveness_timeout = Some(ms(1));
     let run = toy.run(1);
     assert_eq!(
         (run.verdict, run.reason.as_str()),

@@ -179,7 +179,7 @@ fn after_gst_nothing_strikes_any_more() {
     let mut toy = toy();
     toy.workload.requests = None;
     toy.setup.gst = Gst::At(ms(500));
-    toy.setup.patience = Some(ms(500));
+    toy.setup.liveness_timeout = Some(ms(500));
     let every = Some(DurationRange::from_millis(100, 100));
     let until = Some(ms(1_500));
     let again =
@@ -229,7 +229,7 @@ fn after_gst_the_network_heals_the_crashed_restart_and_delays_are_bounded() {
     toy.setup.network.latency = Latency::Constant(ms(70));
     toy.setup.gst = Gst::At(ms(500));
     toy.setup.delta = Some(ms(3));
-    toy.setup.patience = Some(ms(500));
+    toy.setup.liveness_timeout = Some(ms(500));
     toy.setup.faults = vec![crash(100, node(2)), isolate(200, Target::Leader)];
     let (run, trace) = toy.trace(1);
     assert_eq!(says(&trace, StepKind::Boot, 2, ""), [at(0), at(500)]);
@@ -242,7 +242,7 @@ fn after_gst_the_network_heals_the_crashed_restart_and_delays_are_bounded() {
 #[test]
 fn a_fault_without_an_end_stays_and_the_rest_must_go_on() {
     let mut toy = toy();
-    toy.setup.patience = Some(ms(500));
+    toy.setup.liveness_timeout = Some(ms(500));
     toy.setup.faults = vec![crash(100, node(2))];
     let run = toy.run(1);
     assert_eq!((run.verdict, run.strikes[0].ended), (Verdict::Pass, None));

@@ -99,7 +99,7 @@ fn beat(rounds: u64) -> Job {
         events: u64::MAX,
         events_per_instant: u64::MAX,
         queue: u32::MAX,
-        strikes: u32::MAX,
+        fault_events: u32::MAX,
     };
     let experiment = Experiment::<Node>::new(Rounds { rounds }, setup);
     Box::new(move || {

@@ -445,7 +445,7 @@ fn load(
 fn paths(by: &str) -> [String; 4] {
     [
         by.to_owned(),
-        crate::base::setting_names::stored(by).to_owned(),
+        crate::base::setting_names::path_of(by).to_owned(),
         format!("protocol.{by}"),
         format!("workload.{by}"),
     ]

@@ -169,7 +169,7 @@ impl<'a> Base<'a> {
         let mut with_member = document.clone();
         with_member[key::FAULT.path] = json!([{ "kind": "remove", "target": "n0", "at": "0s" }]);
         let [schema, _] = (point.entry.keys)(&mut schemars::SchemaGenerator::default());
-        let patience = setup.patience.unwrap_or_else(|| part(setup.horizon, 2));
+        let patience = setup.liveness_timeout.unwrap_or_else(|| part(setup.horizon, 2));
         let mut unguaranteed = expected.clone();
         unguaranteed.retain(|property| !guarantees(point, property));
         Self {

@@ -241,14 +241,14 @@ impl<'a> Swarm<'a> {
     pub(crate) fn recovers_with_longer_timeout(&self, case: &Case) -> bool {
         let longer = if Policy::of(case.point.entry).is_slow(&case.point) { 4 } else { 16 };
         // What the scenario itself asks for is judged as it asks.
-        if case.is_as_written() || (self.bases[case.base].is_set)("patience") {
+        if case.is_as_written() || (self.bases[case.base].is_set)("liveness_timeout") {
             return false;
         }
         let setup = case.point.simulation.setup();
-        let patience = setup.patience.unwrap_or(self.bases[case.base].patience) * longer;
+        let patience = setup.liveness_timeout.unwrap_or(self.bases[case.base].patience) * longer;
         let mut document = case.point.resolved();
         document[key::LIMITS.path] = self.base(case)[key::LIMITS.path].clone();
-        document[key::PATIENCE.path] = json!(patience);
+        document[key::LIVENESS_TIMEOUT.path] = json!(patience);
         document[key::HORIZON.path] = json!(setup.horizon + patience * 2);
         // Requests end when they did.
         if key::UNTIL.at(&document).is_null() && !key::RATE.at(&document).is_null() {

@@ -82,7 +82,7 @@ impl Base<'_> {
         // Timeouts that double while the faults last take a few times as long to run out.
         let longest = span + (span + timeout * 3) * 2;
         let patience = self.patience + longest * 2;
-        document[key::PATIENCE.path] = time(patience);
+        document[key::LIVENESS_TIMEOUT.path] = time(patience);
         document[key::HORIZON.path] = json!(self.start_up + start + longest + patience * 2);
         document[key::LINGER.path] = time(self.point.simulation.setup().linger.min(timeout));
         document["gst"] = json!("auto");

@@ -123,7 +123,7 @@ impl Base<'_> {
         if !has_own_load {
             self.draw_load(&mut document, &mut paths, (&storm.episodes, size), dice);
             // Each fault is short, so no timeout has doubled for long.
-            document[key::PATIENCE.path] = time(self.patience * 2);
+            document[key::LIVENESS_TIMEOUT.path] = time(self.patience * 2);
             document[key::LINGER.path] = time(simulation.setup().linger.min(self.timeout));
             document["gst"] = json!("auto");
         }

@@ -102,8 +102,8 @@ pub(super) fn settings_of(point: &Point) -> Map<String, Json> {
 
     let mut paths = of_system(point, true);
     paths.retain(|path| !OF_CODE.contains(&path.as_str()));
-    if document.get(key::PATIENCE.path).is_some_and(|patience| patience.origin != DERIVED) {
-        paths.push("patience".to_owned());
+    if document.get(key::LIVENESS_TIMEOUT.path).is_some_and(|patience| patience.origin != DERIVED) {
+        paths.push("liveness_timeout".to_owned());
     }
     for section in ["workload", "network", "disk", "clock", "cost"] {
         let Some(Value::Table(fields)) = document.get(section).map(|table| &table.value) else {

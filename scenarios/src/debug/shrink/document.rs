@@ -76,7 +76,7 @@ fn is_entered(value: &Json) -> bool {
 }
 
 /// Keys at the top that are never left out and never get another value.
-const KEPT: [&str; 5] = ["check", "linger", "patience", "stored", "team"];
+const KEPT: [&str; 5] = ["check", "linger", "liveness_timeout", "stored", "team"];
 
 /// Every table and list of tables, and every setting in them, in order; what contains others comes
 /// before them.

@@ -110,7 +110,7 @@ pub(super) fn lengthened(case: &Case, failure: &Failure) -> Option<Lengthened> {
         read(&root).filter(|_| failure.verdict == Verdict::Unsafe && root["order"].is_null())?;
     let (setup, workload) = (short.simulation.setup(), short.simulation.workload());
     root[key::HORIZON.path] =
-        json!(case.horizon + setup.patience.map_or(REST, |it| REST.max(it * 2)));
+        json!(case.horizon + setup.liveness_timeout.map_or(REST, |it| REST.max(it * 2)));
     if workload.until.is_none() && workload.requests.is_none() && workload.operations.is_empty() {
         *key::UNTIL.slot(&mut root) = json!(case.horizon);
     }
@@ -330,7 +330,7 @@ const ORDER: [&str; 26] = [
     "linger",
     "gst",
     "delta",
-    "patience",
+    "liveness_timeout",
     "recovery",
     "budget",
     "allow_unsafe",

@@ -178,7 +178,8 @@ impl Derivation<'_> {
         let wait = wait.max(times(work, 4));
         let wait = wait.max(self.allowed_for_split_votes());
         let wait = wait.saturating_add(self.wait_for_providers(trial.as_ref()));
-        let wait = self.read("patience").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
+        let wait =
+            self.read("liveness_timeout").unwrap_or(rounded_up(wait, SECOND)).max(least.wait);
         let quiet = wait + Duration::from_nanos(wait.as_nanos() / 10);
 
         if self.has("horizon") {
@@ -237,7 +238,7 @@ impl Derivation<'_> {
         } else if fixed.is_none() && !is_throughout {
             self.assume("workload.until", json!(until), "", "from the end of the faults");
         }
-        self.assume("patience", json!(wait), "", "from the longest timeout");
+        self.assume("liveness_timeout", json!(wait), "", "from the longest timeout");
         let horizon = rounded_up(until + work + quiet, SECOND);
         self.assume(
             "horizon",

@@ -95,7 +95,8 @@ pub(super) fn open_template(draft: &mut Draft<scenario::Context<'_>>) -> Step {
     let (root, sources) = (&mut draft.root, &*draft.context.sources);
     let dropped = &mut *draft.context.dropped;
     let has_own_times = parts.contains(&Part::Times);
-    let derived: &[&str] = if has_own_times { &["horizon", "patience", DEFAULTS] } else { &[] };
+    let derived: &[&str] =
+        if has_own_times { &["horizon", "liveness_timeout", DEFAULTS] } else { &[] };
     for key in ["title"].iter().chain(derived) {
         if let Some(value) = root.get(key).filter(|it| is_of_example(it, sources)) {
             if *key != DEFAULTS {

@@ -11,11 +11,12 @@ use sim_core::settings::{Field, Origin, Settings, Value};
 use super::{Draft, FILE, LayerError, Step};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{leaves, merge, take};
-use crate::base::setting_names::{short_setting, stored, unify};
+use crate::base::setting_names::{path_of, short_setting};
 use crate::base::sources::Sources;
 use crate::base::text_file::FORMAT;
 use crate::load::catalog::{self, Find, Found};
 use crate::load::form;
+use crate::load::migrate;
 use crate::load::variant::Variant;
 use crate::load::{machines, system_file};
 
@@ -88,7 +89,7 @@ fn take_format(root: &mut Settings) -> Result<bool, LayerError> {
 pub(super) fn expand_short_form(draft: &mut Draft<Context<'_>>) -> Step {
     machines::lift(&mut draft.root);
     form::expand(&mut draft.root, draft.context.sources, &mut draft.errors);
-    unify_names(&mut draft.root, draft.context.sources, &mut draft.errors);
+    migrate::names::rename(&mut draft.root, draft.context.sources, &mut draft.errors);
     draft.stop_at_errors()
 }
 
@@ -206,7 +207,7 @@ pub(super) fn replaced_expectations(
 fn ended_axes(base: &Settings, own: &Settings, sources: &Sources) -> Vec<(String, String)> {
     let axes_of = |document: &Settings| {
         let axes = document.at("sweep.over").map(|over| leaves("", over)).unwrap_or_default();
-        Vec::from_iter(axes.iter().map(|(path, field)| (stored(path).to_owned(), field.key)))
+        Vec::from_iter(axes.iter().map(|(path, field)| (path_of(path).to_owned(), field.key)))
     };
     let repeated = axes_of(own);
     let is_inherited = |(path, _): &(String, Origin)| repeated.iter().all(|(own, _)| own != path);
@@ -227,21 +228,6 @@ fn ended_axes(base: &Settings, own: &Settings, sources: &Sources) -> Vec<(String
         Some((path, note))
     };
     axes_of(base).into_iter().filter(is_inherited).filter_map(ended).collect()
-}
-
-/// Gives settings with two names their stored one, and refuses those that have both.
-pub(crate) fn unify_names(
-    document: &mut Settings,
-    sources: &Sources,
-    errors: &mut Vec<Diagnostic>,
-) {
-    for twice in unify(document) {
-        let ((current, stored), (here, there)) = (twice.names, twice.places);
-        let title = format!("`{current}` is written twice");
-        let there = sources.describe(there);
-        let label = format!("`{stored}` ({there}) is another name of this setting");
-        errors.push(Diagnostic::new("E0106", title, here).label(label));
-    }
 }
 
 /// Takes `append` out of a document, and adds each list in it to the list at the same path.

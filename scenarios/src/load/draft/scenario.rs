@@ -6,7 +6,7 @@ use serde_json::json;
 use sim_core::settings::{Settings, Value};
 use sim_core::simulation::Entry;
 
-use super::file::{append, unify_names};
+use super::file::append;
 use super::{Draft, LayerError, SCENARIO, Step};
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{at_mut, entry_mut, items, merge, splice, take, take_at, text_of};
@@ -15,6 +15,7 @@ use crate::base::registry;
 use crate::base::sources::Sources;
 use crate::load::catalog::Find;
 use crate::load::dropped::Dropped;
+use crate::load::migrate;
 use crate::load::{data, form, machines, phrase};
 use crate::team::panel::{PANEL, answers};
 use crate::team::{NODES, TEAM};
@@ -169,14 +170,14 @@ pub(crate) fn apply_edit(
         _ => {}
     }
     let result = match sources.parse_value(source, path.len() + 1..argument.len()) {
-        Ok(value) => splice(root, edit.path(), key, value),
+        Ok(value) => splice(root, migrate::names::current(edit.path()), key, value),
         Err(more) => return errors.extend(more),
     };
     if let Err(reason) = result {
         let error = Diagnostic::new("E0105", "invalid path of a setting", key);
         errors.push(error.label(clean(&reason)));
     }
-    unify_names(root, sources, errors);
+    migrate::names::rename(root, sources, errors);
     append(root, errors);
 }
 

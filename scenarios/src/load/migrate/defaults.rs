@@ -34,7 +34,7 @@ pub(crate) fn of_default_scenario(draft: &mut Draft<scenario::Context<'_>>) -> S
         && let Ok(entry) = program::protocol_of(&draft.root)
     {
         draft.set_default(key::HORIZON.path, &json!("30s"));
-        draft.set_default("patience", &json!("10s"));
+        draft.set_default("liveness_timeout", &json!("10s"));
         draft.set_default(key::NODES.path, &json!(derived::usual_nodes(entry)));
     }
     Ok(())

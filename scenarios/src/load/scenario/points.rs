@@ -15,7 +15,7 @@ use crate::load::curve;
 use crate::load::draw::Draw;
 use crate::load::exclude::Exclusion;
 use crate::load::grid::{self, Axis};
-use crate::load::layers::unify_names;
+use crate::load::migrate;
 use crate::load::panels;
 use crate::load::point::{self, Document, Point, Swept, plain};
 
@@ -237,7 +237,7 @@ impl Grid<'_> {
         }
         // An axis may have whole tables as its values.
         let mut twice = Vec::new();
-        unify_names(&mut document, sources, &mut twice);
+        migrate::names::rename(&mut document, sources, &mut twice);
         twice.into_iter().for_each(|error| push_new(wrong, error));
         (document, params, misplaced)
     }

@@ -131,7 +131,7 @@ impl World<'_> {
             _ => self.nemesis.length(strike),
         };
         let active = self.nemesis.struck(strike, self.now, lasts);
-        if self.nemesis.active_faults.len() >= self.setup.limits.strikes as usize {
+        if self.nemesis.active_faults.len() >= self.setup.limits.fault_events as usize {
             (self.events_allowed, self.next_check) = (0, 0);
         }
         self.apply(active, strike, &spec.fault);

@@ -38,7 +38,7 @@ pub(super) struct Measures {
 impl World<'_> {
     /// How long something due may take.
     pub(super) fn liveness_timeout(&self) -> Duration {
-        self.setup.patience.unwrap_or_else(|| self.patience())
+        self.setup.liveness_timeout.unwrap_or_else(|| self.patience())
     }
 
     /// The moment at hand, as checkers are told of it.

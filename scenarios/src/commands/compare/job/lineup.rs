@@ -153,7 +153,7 @@ impl Lineup {
         if let Some(beat) = lineup.slow_heartbeat() {
             let times = vec![
                 default(key::TIMEOUT.path, json!(beat * 10), ""),
-                default("patience", json!(beat * 200), ""),
+                default("liveness_timeout", json!(beat * 200), ""),
             ];
             written.complete(&mut lineup.edits, times);
         }

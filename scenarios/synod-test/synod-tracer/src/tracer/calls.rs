@@ -262,7 +262,7 @@ impl Thread {
     }
 }
 
-/// Whether a test can decline a call although it is simulated. Tests of earlier releases had to, and count on its error.
+/// Whether a test can decline a call although it is simulated.
 const fn is_optional(number: c_long, [first, ..]: [Argument; 6]) -> bool {
     match number {
         SYS_clone => first.int() & CLONE_THREAD == 0,
