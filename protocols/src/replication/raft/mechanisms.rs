@@ -33,6 +33,7 @@ pub enum LeaderWrites {
 }
 
 impl Config {
+    #[inline]
     pub(super) fn timers(&self) -> Timers {
         self.timers.unwrap_or(Timers::Reset)
     }

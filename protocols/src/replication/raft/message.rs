@@ -123,6 +123,7 @@ impl Entries {
     }
 
     /// The round of the heartbeat, if it is one.
+    #[inline]
     pub const fn heartbeat(&self) -> Option<Round> {
         match self {
             Self::None { round } => Some(*round),
