@@ -46,7 +46,7 @@ pub(super) fn longest_call(attempt: Duration, retries: Option<u32>, root: &Setti
         longest = times(timeout.unwrap_or(attempt), retries + 1);
     }
 
-    let providers = super::providers::read(root);
+    let providers = super::providers::in_effect(root);
     if providers.apply() {
         // An outage can break off one attempt just before its end.
         let broken = providers.down_at.map_or(Duration::ZERO, |at| at.min(attempt));

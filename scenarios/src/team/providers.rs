@@ -34,9 +34,9 @@ fn part<T: DeserializeOwned + Default>(root: &Settings, keys: &[&'static str]) -
     serde_json::from_value(own.collect()).unwrap_or_default()
 }
 
-/// Whether a provider can delay or refuse calls.
-pub(crate) fn apply(root: &Settings) -> bool {
-    read(root).in_effect(&part(root, keys_of::<CallFailures>())).apply()
+/// Those of the settings that take effect. Where no call can fail, a backoff must not change what is assumed.
+pub(crate) fn in_effect(root: &Settings) -> Providers {
+    read(root).in_effect(&part(root, keys_of::<CallFailures>()))
 }
 
 /// By when every agent has tried its provider again after an outage; zero without one.

@@ -116,7 +116,7 @@ pub(crate) fn after_preset(draft: &mut Draft<Context>) -> Step {
     let Some(workload) = derived::usual_workload(&mut draft.root, entry) else { return Ok(()) };
     keep(draft, "workload.timeout", json!(workload.timeout));
     // A provider cannot delay calls at a fixed rate, so such a file was refused.
-    if workload.operations.is_empty() && !providers::apply(&draft.root) {
+    if workload.operations.is_empty() && !providers::in_effect(&draft.root).apply() {
         keep(draft, "workload.rate", json!(workload.rate));
         keep(draft, "workload.start", json!(workload.start));
         keep(draft, "workload.until", json!(workload.until));
