@@ -19,7 +19,7 @@ pub(crate) const AGENTS: &str = "agents";
 
 /// Terms that screens print or that the field uses, with what they stand for. Of several rows with one term, the
 /// first that the protocol has applies.
-const SYNONYMS: [(&str, &str); 29] = [
+const SYNONYMS: [(&str, &str); 30] = [
     ("byzantine liars traitors malicious", "lie"),
     ("crashes", "crash"),
     ("freeze", "pause"),
@@ -34,6 +34,7 @@ const SYNONYMS: [(&str, &str); 29] = [
     ("drop packet_loss", "loss"),
     ("rtt round_trips", "round_trip"),
     ("load qps rps", "rate"),
+    ("patience", "liveness_timeout"),
     ("retry_after client_timeout", "timeout"),
     ("n rf replicas replication_factor", "protocol.copies"),
     ("n replicas servers", "nodes"),

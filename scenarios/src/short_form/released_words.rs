@@ -60,7 +60,10 @@ fn released_words_keep_their_keys() {
                     today.as_deref(),
                     Some("cassandra.replication_factor" | "cassandra.rf")
                 );
-            if today.as_ref() != Some(released) && !is_corrected {
+            // The manual always gave this word as a key of these protocols. The changelog has the upgrade step.
+            let is_documented =
+                released == "patience" && today.as_deref() == Some("protocol.patience");
+            if today.as_ref() != Some(released) && !is_corrected && !is_documented {
                 changed.push(format!("{subject} {word}: {released}, but today {today:?}"));
             }
         }

@@ -68,8 +68,25 @@ fn rename_in_document(document: &mut Settings, twice: &mut Vec<WrittenTwice>) {
             rename_nested(&mut axes.settings, twice);
             rename_paths(&mut axes.settings, twice);
         }
+        if let Some(points) = keys.get_mut("point") {
+            each(&mut points.settings, &mut |point| rename_in_point(point, twice));
+        }
         if let Some(excluded) = keys.get_mut("exclude") {
             each(&mut excluded.settings, &mut |condition| rename_paths(condition, twice));
+        }
+    });
+}
+
+/// A listed point names settings in the keys of its tables, and in the items of `unset`.
+fn rename_in_point(point: &mut Settings, twice: &mut Vec<WrittenTwice>) {
+    each(point, &mut |part| {
+        rename_paths(part, twice);
+        if let Value::List(paths) = &mut part.value {
+            for path in paths {
+                if let Value::Text(path) = &mut path.value {
+                    *path = current(path).to_owned();
+                }
+            }
         }
     });
 }
@@ -153,6 +170,17 @@ mod tests {
             let table = settings.at(table).expect("a table");
             assert!(table.get("limits.fault_events").is_some(), "{table:?}");
         }
+    }
+
+    #[test]
+    fn a_listed_point_gets_todays_names() {
+        let settings =
+            read("[[sweep.point]]\nset = { patience = \"1s\" }\nunset = [\"limits.strikes\"]\n");
+        assert!(settings.at("sweep.point[0].set.liveness_timeout").is_some());
+
+        let unset: Option<Vec<String>> =
+            crate::base::document::read_at(&settings, "sweep.point[0].unset");
+        assert_eq!(unset, Some(vec!["limits.fault_events".to_owned()]));
     }
 
     #[test]
