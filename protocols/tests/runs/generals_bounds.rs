@@ -81,7 +81,8 @@ fn with_traitors<P: Protocol>(
 fn holds<P: Protocol>(experiment: &Experiment<P>, seeds: u64) -> u64 {
     let counts = |seed| {
         let run = experiment.run(seed);
-        let strikes: Vec<_> = run.strikes.iter().map(|strike| &strike.label).collect();
+        let strikes: Vec<_> =
+            run.strikes.iter().map(|strike| strike.injected.to_string()).collect();
         assert!(run.breaches.is_empty(), "seed {seed}: {:?} {strikes:?}", run.breaches);
         assert!(run.assumptions_held, "seed {seed}: {strikes:?}");
         let is_vacuous = (run.verdict, run.reason.as_str()) == (Verdict::Inconclusive, "vacuous");

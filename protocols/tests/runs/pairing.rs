@@ -44,7 +44,7 @@ fn strikes<P: Protocol>(seed: u64) -> Vec<(Time, String)> {
         spec
     }));
     let run = Experiment::<P>::new(P::Config::default(), setup).run(seed);
-    run.strikes.iter().map(|strike| (strike.at, strike.label.clone())).collect()
+    run.strikes.iter().map(|strike| (strike.at, strike.injected.to_string())).collect()
 }
 
 #[test]

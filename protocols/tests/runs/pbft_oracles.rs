@@ -75,7 +75,7 @@ fn a_request_is_committed_after_three_delays_and_answered_after_five() {
     let committed = trace
         .steps
         .iter()
-        .filter(|step| step.kind == StepKind::Landmark && step.what.starts_with("Committed"))
+        .filter(|step| step.kind == StepKind::Landmark && step.text().starts_with("Committed"))
         .filter(|step| step.at <= run.ended);
     let mut count = 0;
     for step in committed {

@@ -3,7 +3,7 @@
 //! A sweep keeps each run as one line, from which every table can be made again without running
 //! it. The word holds all that tables and folds tell apart and no more: latencies are kept to the
 //! three digits of a [`Histogram`], by the slice of the timeline in which their operation began,
-//! and strikes without their labels. So an outcome that was read back folds exactly as the one
+//! and faults without their targets. So an outcome that was read back folds exactly as the one
 //! that was written.
 
 use std::cell::RefCell;
@@ -13,6 +13,7 @@ use std::sync::Mutex;
 use sim_core::checker::Class;
 use sim_core::gauge::CurvePoint;
 use sim_core::id::NodeId;
+use sim_core::injected::Injected;
 use sim_core::meaning::Described;
 use sim_core::meaning::steady;
 use sim_core::outcome::{
@@ -111,7 +112,7 @@ pub fn decode(word: &str, setup: &Setup, gauges: &'static [Metric]) -> Option<Ou
         let at = from.time()?;
         let has_ended = from.flag()?;
         let ended = has_ended.then_some(from.time()?);
-        Some(FaultEvent { fault, at, ended, label: String::new(), changed: from.number()? })
+        Some(FaultEvent { fault, at, ended, injected: Injected::Unknown, changed: from.number()? })
     })?;
     let marks = from.list(|from| Some((interned(&from.text()?), from.number()?)))?;
     let measured = from.list(Reader::measure)?;

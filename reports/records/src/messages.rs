@@ -20,14 +20,14 @@ pub enum Fate {
 }
 
 /// One copy of a message, from its send to its end.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub struct Message<'a> {
     /// Who sent it.
     pub from: NodeId,
     /// Whom it was for.
     pub to: NodeId,
-    /// What it says; for what was never sent, why.
-    pub what: &'a str,
+    /// The step that has its content: its arrival, or else its send, or else its loss.
+    pub content: &'a Step,
     /// The place of its send; none for what one says to oneself, and for what was withheld.
     pub send: Option<usize>,
     /// The place of its delivery or loss.
@@ -42,14 +42,14 @@ pub fn messages(steps: &[Step]) -> Vec<Message<'_>> {
     let mut messages = Vec::new();
     for (place, step) in steps.iter().enumerate() {
         match (step.kind, step.ends) {
-            (StepKind::Send, Some(ends)) => open.add(Sent { place, ends, what: &step.what }),
+            (StepKind::Send, Some(ends)) => open.add(Sent { place, ends, what: step.value_text() }),
             (StepKind::Deliver | StepKind::Lose, Some(ends)) => {
                 messages.push(ended(steps, place, ends, &mut open));
             }
             _ => {}
         }
     }
-    messages.extend(open.pending());
+    messages.extend(open.pending(steps));
     messages
 }
 
@@ -64,11 +64,11 @@ fn ended<'a>(steps: &'a [Step], place: usize, ends: Ends, open: &mut Sends<'a>) 
     let is_withheld = step.kind == StepKind::Lose && step.node.is_some();
     let send = match is_withheld || ends.from == ends.to {
         true => None,
-        false => open.take(ends, (step.kind == StepKind::Deliver).then_some(step.what.as_str())),
+        false => open.take(ends, (step.kind == StepKind::Deliver).then_some(step.value_text())),
     };
-    let what = send.as_ref().filter(|_| fate == Fate::Lost).map_or(&*step.what, |send| send.what);
+    let content = send.filter(|_| fate == Fate::Lost).map_or(step, |send| &steps[send.place]);
     let send = send.map(|send| send.place);
-    Message { from: ends.from, to: ends.to, what, send, end: Some(place), fate }
+    Message { from: ends.from, to: ends.to, content, send, end: Some(place), fate }
 }
 
 /// A delivery to a node that is down says so with the next step: a loss without ends.
@@ -153,12 +153,12 @@ impl<'a> Sends<'a> {
         Some(self.all[index].0)
     }
 
-    fn pending(self) -> Vec<Message<'a>> {
+    fn pending(self, steps: &'a [Step]) -> Vec<Message<'a>> {
         let open = self.all.into_iter().filter(|(_, ended)| !ended);
         let message = |sent: Sent<'a>| Message {
             from: sent.ends.from,
             to: sent.ends.to,
-            what: sent.what,
+            content: &steps[sent.place],
             send: Some(sent.place),
             end: None,
             fate: Fate::Pending,

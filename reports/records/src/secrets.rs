@@ -212,9 +212,9 @@ pub fn mask_outcome(outcome: &mut Outcome) {
     }
 }
 
-/// Masks the description of a step.
+/// Masks the texts of a step.
 pub fn mask_step(step: &mut Step) {
-    step.what = masked(&step.what);
+    step.detail.change_texts(&mut |text| *text = masked(text));
 }
 
 /// Hands masked steps to another sink.

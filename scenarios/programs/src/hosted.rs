@@ -6,6 +6,7 @@ use std::marker::PhantomData;
 
 use problems::problem::kv::VALIDITY;
 use sim_core::checker::{Checker, Class, End, Proof, Property, Witness};
+use sim_core::detail::{Detail, Value};
 use sim_core::digest::Digest;
 use sim_core::gauge::{Curve, Gauge, Metric, Reading, Traffic};
 use sim_core::groups::Group;
@@ -85,6 +86,13 @@ impl<W: Workload> Problem for Hosted<W> {
 
     fn last_requests(made: &mut dyn Iterator<Item = &W::Request>) -> Vec<Option<W::Request>> {
         W::last_requests(made)
+    }
+
+    fn traced(answers: Option<OpId>, told: &Self::Indication) -> Detail {
+        match told {
+            Told::It(it) => W::traced(answers, it),
+            other => Detail::Indication(answers, Value::of(other.clone())),
+        }
     }
 
     fn answer(told: &Self::Indication) -> Answer {

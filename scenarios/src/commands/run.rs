@@ -252,7 +252,7 @@ fn struck(point: &Point, outcome: &Outcome) -> Vec<String> {
             };
             let mark = if strike.changed > 0 { "✓" } else { "!" };
             let span = format!("{} s to {ended}", strike.at);
-            vec![format!("  {mark}"), span, strike.label.clone(), changed]
+            vec![format!("  {mark}"), span, strike.injected.to_string(), changed]
         })
         .collect();
     aligned(&rows)
@@ -312,7 +312,7 @@ fn document(
                 "fault": strike.fault,
                 "at_ms": strike.at.as_millis_f64(),
                 "ended_ms": strike.ended.map(|ended| ended.as_millis_f64()),
-                "label": strike.label,
+                "label": strike.injected.to_string(),
                 "changed": strike.changed,
             })
         })

@@ -9,17 +9,18 @@ mod prelude;
 
 use std::collections::BTreeSet;
 
+use sim_core::detail::Detail;
 use sim_core::id::NodeId;
 use sim_core::outcome::{Outcome, Verdict, ViolationEvent};
+use sim_core::protocol_event::ProtocolEvent;
 use sim_core::trace::{Ends, Step, StepKind};
 
 use self::chain::{Chain, MOST_TOLD};
 #[cfg(feature = "command-line")]
 pub(crate) use self::faults::without_fault;
 pub(crate) use self::prelude::{altered, printed};
-use super::event::{Event, nodes};
 use super::explanation::Record;
-use super::export::witness;
+use super::export::witness::{self, nodes};
 use crate::base::diagnostic::clean;
 use crate::base::glossary;
 use crate::load::identity::identity;
@@ -156,7 +157,7 @@ fn promise(point: &Point, violation: &ViolationEvent) -> String {
 /// witness cites or that the nodes which it names took, the latest first.
 fn roots(steps: &[Step], record: &Record, violation: &ViolationEvent) -> Vec<usize> {
     let is_result = |step: &Step| {
-        let is_news = step.event > 0 && !step.what.starts_with("Marked");
+        let is_news = step.event > 0 && !is_mark(step);
         step.kind == StepKind::Indicate || step.kind == StepKind::Landmark && is_news
     };
     let blamed: BTreeSet<NodeId> = nodes(&violation.witness);
@@ -172,7 +173,9 @@ fn roots(steps: &[Step], record: &Record, violation: &ViolationEvent) -> Vec<usi
 
     let cited = witness::named(steps, &violation.witness);
     let mut others = Vec::from_iter(cited.into_iter().rev().filter(|at| is_result(&steps[*at])));
-    others.retain(|at| blamed.is_empty() || is_blamed(&steps[*at]) || names_operation(&steps[*at]));
+    others.retain(|at| {
+        blamed.is_empty() || is_blamed(&steps[*at]) || steps[*at].operation().is_some()
+    });
     for node in &blamed {
         let own = |step: &Step| step.node == Some(*node);
         if !roots.iter().chain(&others).any(|at| own(&steps[*at])) {
@@ -191,9 +194,10 @@ fn roots(steps: &[Step], record: &Record, violation: &ViolationEvent) -> Vec<usi
 }
 
 fn last_election(steps: &[Step]) -> Option<usize> {
-    steps.iter().rposition(|step| step.event > 0 && matches!(Event::of(step), Event::Leader { .. }))
+    steps.iter().rposition(|step| step.event > 0 && step.term_led().is_some())
 }
 
-fn names_operation(step: &Step) -> bool {
-    Event::of(step).operation().is_some()
+/// Whether a step only says that a rare state was reached.
+pub(crate) const fn is_mark(step: &Step) -> bool {
+    matches!(step.detail, Detail::Announced(ProtocolEvent::Marked { .. }))
 }

@@ -9,11 +9,11 @@ mod grid;
 #[cfg(feature = "charts")]
 use records::aggregate::{fault_delay, slice_ns};
 use reports::lanes::{Lanes, State};
+use sim_core::detail::{Detail, Lost};
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::service::ServiceRecord;
 use sim_core::trace::{EventKind, Link, Step, StepKind, StepSink};
 
-use super::event::Event;
 use crate::base::diagnostic::clean;
 use crate::base::numbers::spoken;
 use crate::base::terminal::plural;
@@ -98,18 +98,17 @@ impl StepSink for Recorder {
     }
 
     fn step(&mut self, step: Step) {
-        let event = Event::of(&step);
         self.last = step.at.as_nanos();
-        self.nodes.take(&step, &event);
-        if let Event::LostAcknowledged { count, times } = event {
+        self.nodes.take(&step);
+        if let Detail::Lost(Lost::Acknowledged { count, times }) = step.detail {
             self.losses.push(Period::new(
-                times,
+                times.map(|at| at.as_nanos()),
                 State::Harm(100),
                 &format!("{count} write{}", plural(count)),
             ));
         }
         if let Some(node) = step.node.filter(|node| !self.nodes.is_byzantine(*node)) {
-            self.progress.take(self.last, node, &event);
+            self.progress.take(self.last, node, &step);
         }
     }
 

@@ -5,12 +5,12 @@
 
 use std::collections::VecDeque;
 
+use sim_core::id::OpId;
 use sim_core::outcome::Outcome;
 use sim_core::service::ServiceRecord;
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind, StepSink};
 
-use super::event::Event;
 use crate::debug::export::witness::operations;
 
 /// The bytes of steps that are kept before the violation, and again after it.
@@ -28,7 +28,7 @@ pub(super) struct Excerpt {
     focus: Time,
     /// From when on all steps are kept.
     from: Time,
-    operations: Vec<String>,
+    operations: Vec<OpId>,
     /// The main steps before `steps`.
     earlier: VecDeque<Step>,
     steps: VecDeque<Step>,
@@ -39,8 +39,8 @@ pub(super) struct Excerpt {
     service: ServiceRecord,
 }
 
-const fn size(step: &Step) -> usize {
-    size_of::<Step>() + step.what.len()
+fn size(step: &Step) -> usize {
+    size_of::<Step>() + step.text().len()
 }
 
 impl Excerpt {
@@ -55,7 +55,7 @@ impl Excerpt {
                 true => Time::from_nanos(focus.as_nanos().saturating_sub(span)),
                 false => Time::ZERO,
             },
-            operations: named.into_iter().map(str::to_owned).collect(),
+            operations: named,
             ..Self::default()
         }
     }
@@ -66,12 +66,13 @@ impl Excerpt {
     }
 
     fn is_main(&self, step: &Step) -> bool {
-        match Event::of(step) {
-            Event::Boot | Event::Leader { .. } | Event::LostWrites => true,
-            event => match event.operation() {
-                Some(op) => self.operations.iter().any(|named| named == op),
-                None => matches!(step.kind, StepKind::Fault | StepKind::Violation),
-            },
+        match step.operation() {
+            Some(op) => self.operations.contains(&op),
+            None => {
+                matches!(step.kind, StepKind::Boot | StepKind::Fault | StepKind::Violation)
+                    || step.term_led().is_some()
+                    || step.loses_records()
+            }
         }
     }
 
@@ -125,11 +126,7 @@ mod tests {
     use sim_core::outcome::ViolationEvent;
 
     use super::*;
-
-    fn step(event: u64, kind: StepKind, what: &str) -> Step {
-        let (at, what) = (Time::from_nanos(event), what.to_owned());
-        Step { at, event, cause: 0, node: None, kind, ends: None, value: 0, what }
-    }
+    use crate::debug::sample::{crash, op, own, request, step};
 
     #[test]
     fn a_flood_leaves_the_faults_the_named_operations_and_the_steps_around_the_violation() {
@@ -144,13 +141,13 @@ mod tests {
         let (mut excerpt, long) = (Excerpt::of(&outcome), "x".repeat(100_000));
         for event in 0..2_000 {
             excerpt.step(match event {
-                1 | 1_990 => step(event, StepKind::Fault, "crash n0"),
-                2 => step(event, StepKind::Request, "c1.2 put"),
-                3 => step(event, StepKind::Request, "c1.3 put"),
-                _ => step(event, StepKind::Send, &long),
+                1 | 1_990 => step(event, StepKind::Fault, crash(0)),
+                2 => request(event, op(1, 2), "put"),
+                3 => request(event, op(1, 3), "put"),
+                _ => step(event, StepKind::Send, own(&long)),
             });
         }
-        assert!(!excerpt.reads(&step(2_000, StepKind::Send, "")));
+        assert!(!excerpt.reads(&step(2_000, StepKind::Send, own(""))));
         let (steps, count, _) = excerpt.finish();
         let events: Vec<u64> = steps.iter().map(|step| step.event).collect();
         let expected: Vec<u64> = [1, 2].into_iter().chain(666..=1_336).chain([1_990]).collect();

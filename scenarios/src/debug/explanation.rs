@@ -9,6 +9,7 @@ mod lines;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use sim_core::detail::Detail;
 use sim_core::outcome::ViolationEvent;
 use sim_core::trace::{Step, StepKind};
 
@@ -17,9 +18,9 @@ pub(crate) use self::lines::lines;
 pub(crate) use self::lines::{describe, short_lines};
 pub(crate) use self::record::Record;
 use super::change::Change;
-use super::event::{Event, variant};
 use super::export::past::causal_past;
 use super::export::witness;
+use super::export::witness::variant;
 
 /// The most moments of a story, unless the violation cites more.
 const MOST_MOMENTS: usize = 30;
@@ -75,12 +76,10 @@ impl Moment<'_> {
     }
 
     fn own_rank(&self) -> Rank {
-        let is_turn = |step: &Step| match Event::of(step) {
-            Event::Boot => step.event > 0,
-            Event::Leader { .. } | Event::LostWrites | Event::FaultStart(_) | Event::FaultEnd => {
-                true
-            }
-            _ => false,
+        let is_turn = |step: &Step| match step.detail {
+            Detail::Boot => step.event > 0,
+            Detail::Gst => false,
+            _ => step.kind == StepKind::Fault || step.term_led().is_some() || step.loses_records(),
         };
         if self.steps.iter().any(is_turn) {
             Rank::Turn
@@ -132,7 +131,7 @@ impl<'a> Explanation<'a> {
         let mut folded: BTreeMap<&str, usize> = BTreeMap::new();
         for moment in moments.extract_if(.., |moment| moment.rank == Rank::Folded) {
             if moment.has(&[StepKind::Deliver, StepKind::Timer]) {
-                *folded.entry(variant(&moment.steps[0].what)).or_default() += 1;
+                *folded.entry(variant(moment.steps[0].value_text())).or_default() += 1;
             }
         }
         let mut folded = Vec::from_iter(folded);
@@ -185,7 +184,8 @@ fn fold_periodic(moments: &mut [Moment<'_>]) {
         if moment.rank < Rank::Milestone {
             let first = moment.first();
             let paths = Vec::from_iter(moment.changes.iter().map(|change| &change.path));
-            let shape = (first.node, first.ends.map(|ends| ends.from), variant(&first.what), paths);
+            let shape =
+                (first.node, first.ends.map(|ends| ends.from), variant(first.value_text()), paths);
             by_shape.entry(shape).or_default().push(place);
         }
     }

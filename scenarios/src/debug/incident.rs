@@ -3,15 +3,17 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::indication::Reached;
+use protocols::problem::replicated_data::{Dot, VersionVector};
+use protocols::problem::work::Job;
 use sim_core::id::{NodeId, NodeSet};
+use sim_core::injected::Effect;
 use sim_core::outcome::{Measure, Metric, Outcome};
 use sim_core::trace::{Step, StepKind};
 
-use super::event::{Event, Injected, Report};
-
 /// What an indication means for the outcome.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Incident<'a> {
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Incident {
     /// The first node declares a member dead.
     Eviction {
         member: NodeId,
@@ -29,14 +31,14 @@ pub(crate) enum Incident<'a> {
     Last {
         count: u32,
         verb: &'static str,
-        value: &'a str,
+        value: String,
     },
     Attack,
     LeaseExpired {
-        job: &'a str,
+        job: Job,
     },
     Fenced {
-        job: &'a str,
+        job: Job,
     },
 }
 
@@ -47,25 +49,29 @@ pub(crate) fn attacks(outcome: &Outcome) -> Vec<u64> {
 }
 
 /// The incidents of a run, by the place of their step.
-pub(crate) fn incidents<'a>(outcome: &Outcome, steps: &'a [Step]) -> BTreeMap<usize, Incident<'a>> {
+pub(crate) fn incidents(outcome: &Outcome, steps: &[Step]) -> BTreeMap<usize, Incident> {
     let mut found = BTreeMap::new();
     let mut observers: BTreeMap<NodeId, NodeSet> = BTreeMap::new();
     let (mut booted, mut crashed, mut writes) = (NodeSet::EMPTY, NodeSet::EMPTY, Vec::new());
     let (mut byzantine, mut first_evicted) = (NodeSet::EMPTY, None);
-    let mut results: BTreeMap<(&str, &str), (NodeSet, usize)> = BTreeMap::new();
+    let mut results: BTreeMap<(&str, String), (NodeSet, usize)> = BTreeMap::new();
     for (place, step) in steps.iter().enumerate() {
-        let event = Event::of(step);
-        match &event {
-            Event::FaultStart(Injected::Down(nodes)) => crashed.extend(nodes.iter()),
-            Event::FaultStart(Injected::Byzantine(nodes)) => byzantine.extend(nodes.iter()),
-            _ => {}
-        }
+        crashed.extend(step.hits(Effect::Down).into_iter().flat_map(NodeSet::iter));
+        byzantine.extend(step.hits(Effect::Byzantine).into_iter().flat_map(NodeSet::iter));
         let Some(node) = step.node.filter(|node| !byzantine.contains(*node)) else { continue };
-        if event == Event::FoundDown || event == Event::Boot && !booted.insert(node) {
+        if step.finds_down() || step.kind == StepKind::Boot && !booted.insert(node) {
             crashed.insert(node);
         }
-        let incident = match event.report() {
-            Report::Belief { member, is_dead } => {
+
+        let mut count = |verb, value: String| {
+            let (nodes, last) = results.entry((verb, value)).or_insert((NodeSet::EMPTY, place));
+            if nodes.insert(node) {
+                *last = place;
+            }
+        };
+        let Some(reached) = Reached::of(step) else { continue };
+        let incident = match reached {
+            Reached::Belief { member, is_dead } => {
                 let own = observers.entry(member).or_default();
                 if is_dead && own.insert(node) && own.len() == 1 {
                     first_evicted.get_or_insert(member);
@@ -80,18 +86,17 @@ pub(crate) fn incidents<'a>(outcome: &Outcome, steps: &'a [Step]) -> BTreeMap<us
                     continue;
                 }
             }
-            ref report @ (Report::Decided { value } | Report::Learned { rumour: value }) => {
-                let verb =
-                    if matches!(report, Report::Decided { .. }) { "decide" } else { "learn" };
-                let (nodes, last) = results.entry((verb, value)).or_insert((NodeSet::EMPTY, place));
-                if nodes.insert(node) {
-                    *last = place;
-                }
+            Reached::Decided(choice) => {
+                count("decide", choice.to_string());
                 continue;
             }
-            Report::LeaseExpired { job } => Incident::LeaseExpired { job },
-            Report::Fenced { job } => Incident::Fenced { job },
-            Report::Write { dot, seen, time } => {
+            Reached::Learned(rumour) => {
+                count("learn", rumour.to_string());
+                continue;
+            }
+            Reached::LeaseExpired(job) => Incident::LeaseExpired { job },
+            Reached::Fenced(job) => Incident::Fenced { job },
+            Reached::Write { dot, seen, time } => {
                 writes.push(Write { place, node, dot, seen, time });
                 continue;
             }
@@ -122,27 +127,31 @@ pub(crate) fn incidents<'a>(outcome: &Outcome, steps: &'a [Step]) -> BTreeMap<us
 struct Write<'a> {
     place: usize,
     node: NodeId,
-    dot: (&'a str, u64),
-    seen: Vec<(&'a str, u64)>,
+    dot: Dot,
+    seen: &'a VersionVector,
     time: u64,
 }
 
 /// The writes that a write with a later timestamp had not seen.
-fn discarded(mut writes: Vec<Write<'_>>) -> Vec<(usize, Incident<'static>)> {
+fn discarded(mut writes: Vec<Write<'_>>) -> Vec<(usize, Incident)> {
     let mut dots = BTreeSet::new();
     writes.retain(|write| dots.insert(write.dot));
-    writes.sort_by_key(|write| Reverse((write.time, write.node, write.dot.1)));
+    writes.sort_by_key(|write| Reverse((write.time, write.node, write.dot.sequence)));
     // For each writer: the least of its versions that a later write had seen, and the place of that write.
-    let mut least: BTreeMap<&str, (u64, usize)> =
-        dots.iter().map(|(writer, _)| (*writer, (u64::MAX, 0))).collect();
+    let mut least: BTreeMap<NodeId, (u32, usize)> =
+        dots.iter().map(|dot| (dot.node, (u32::MAX, 0))).collect();
     let mut found = Vec::new();
     for write in &writes {
-        let (version, winner) = least[write.dot.0];
-        if version < write.dot.1 {
+        let (version, winner) = least[&write.dot.node];
+        if version < write.dot.sequence {
             found.push((write.place, Incident::DiscardedWrite { winner }));
         }
         for (writer, least) in &mut least {
-            let seen = write.seen.iter().find(|(other, _)| other == writer).map_or(0, |it| it.1);
+            let seen = write
+                .seen
+                .last_dots()
+                .find(|dot| dot.node == *writer)
+                .map_or(0, |dot| dot.sequence);
             if seen <= least.0 {
                 *least = (seen, write.place);
             }

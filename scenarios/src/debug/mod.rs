@@ -3,8 +3,11 @@
 pub(crate) mod policy;
 pub mod shrink;
 pub(crate) mod explore;
-pub(crate) mod event;
+#[cfg(test)]
+pub(crate) mod sample;
 pub mod export;
+#[cfg(feature = "command-line")]
+mod indication;
 #[cfg(feature = "command-line")]
 pub(crate) mod incident;
 #[cfg(feature = "command-line")]
@@ -16,4 +19,5 @@ pub(crate) mod reproduce;
 pub(crate) mod change;
 pub(crate) mod explanation;
 pub(crate) mod account;
+pub(crate) mod story;
 pub(crate) mod search;

@@ -178,7 +178,7 @@ impl TracedRun {
     ) -> Result<Trace, Error> {
         let (mut steps, mut bytes) = (Vec::new(), 0);
         let take = |step: Step| {
-            bytes += size_of::<Step>() + step.what.len();
+            bytes += size_of::<Step>() + step.text().len();
             steps.push(step);
             if bytes > MOST_BYTES { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
         };

@@ -11,7 +11,6 @@ use super::screen::{self, Block, Screen};
 use crate::base::error::Error;
 use crate::base::registry;
 use crate::debug::account::Account;
-use crate::debug::account::label::with_plain_sets;
 use crate::debug::export::space_time::{MOST_STEPS, Run};
 use crate::debug::reproduce::Explained;
 use crate::load::permit;
@@ -94,7 +93,7 @@ pub(crate) fn requests(point: &Point, outcome: &Outcome, service: &ServiceRecord
     }
     for strike in &outcome.strikes {
         let times = [strike.at, strike.ended.unwrap_or(outcome.ended)].map(seconds);
-        requests.faults.push((times, Run::fault_name(point, &with_plain_sets(&strike.label))));
+        requests.faults.push((times, Run::fault_name(point, &strike.injected)));
     }
     let violation = outcome.first_violation();
     requests.violation = violation.map(|it| (seconds(it.at), it.property.to_owned()));

@@ -62,6 +62,7 @@ mod tests {
     use sim_core::trace::{EventKind, Link, StepKind};
 
     use super::*;
+    use crate::debug::sample::own;
 
     /// Events 0 to 3, a millisecond apart; a timer goes off in each, and n1 says two things in 2.
     fn trace() -> Trace {
@@ -76,7 +77,7 @@ mod tests {
                 kind: StepKind::Timer,
                 ends: None,
                 value: 0,
-                what: what.to_owned(),
+                detail: own(what),
             };
             trace.steps.extend((event > 0).then(|| step("Tick")));
             trace.steps.extend((event == 2).then(|| step("Tock")));
@@ -100,7 +101,7 @@ mod tests {
         assert_eq!(changed(|trace| trace.links[1].kind = EventKind::Work), Some(1));
         assert_eq!(changed(|trace| trace.links[1].node = None), Some(1));
         assert_eq!(changed(|trace| trace.links[3].fingerprint = 9), Some(3));
-        assert_eq!(changed(|trace| trace.steps[2].what.clear()), Some(2));
+        assert_eq!(changed(|trace| trace.steps[2].detail = own("")), Some(2));
         assert_eq!(changed(|trace| _ = trace.steps.remove(0)), Some(1));
         assert_eq!(changed(|trace| _ = trace.links.pop()), Some(3));
         assert_eq!(first(&Trace::default(), &Trace::default()), None);
@@ -109,7 +110,7 @@ mod tests {
     #[test]
     fn an_event_is_told_by_the_step_in_which_it_differs() {
         let (one, mut other) = (trace(), trace());
-        other.steps[2].what = "Tack".to_owned();
+        other.steps[2].detail = own("Tack");
         let place = first_step(&one, &other, 2);
         assert_eq!(place, 1);
         assert_eq!(sentence(&one, 2, place), "a timer at n1 at 0.002 s: n1 Tock");

@@ -179,7 +179,7 @@ impl RunFile {
             fault: strike.fault,
             at_ns: strike.at.as_nanos(),
             ended_ns: strike.ended.map(Time::as_nanos),
-            label: strike.label.clone(),
+            label: strike.injected.to_string(),
             changed: strike.changed,
         });
         let head = Head {

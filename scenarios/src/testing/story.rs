@@ -2,33 +2,14 @@
 
 use std::path::Path;
 
-use sim_core::id::NodeId;
-use sim_core::machine::words::{
-    BEGINS, CALM, ENDED, LOSES, PRINTS, READS, RESETS, SEGMENT, WRITES,
-};
+use sim_core::machine::Act;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::time::Time;
-use sim_core::trace::{Step, StepKind, UNSYNCED};
+use sim_core::trace::{Step, StepKind};
 
 use super::{Counterexample, Found};
+use crate::debug::story::Teller;
 use crate::team::names::Names;
-
-/// A longer story keeps only its last messages, then only the calls on files and the printed lines that lead to a fault or
-/// to the end, and then only its two ends.
-const MOST_LINES: usize = 70;
-const LAST_MESSAGES: usize = 12;
-const LAST_FILE_CALLS: usize = 12;
-const LAST_PRINTED_LINES: usize = 6;
-const FILE_CALLS: [&str; 7] =
-    [WRITES, "renames", "has synced", "creates", "removes", "sets the length", "cannot open"];
-const WIDEST: usize = 160;
-
-/// The lines that tell what a fault has done. No story leaves them out.
-const EFFECTS: [&str; 4] = [LOSES, "gets SIG", "died of SIGKILL", "ends: "];
-
-/// Of the losses of one crash, so many get a line each. One more line, which may be wider, names the files of the others.
-const MOST_LOSSES: usize = 3;
-const WIDEST_LOSS: usize = 600;
 
 /// The kernel's words for the events that faults wait for, each with what it means on a machine.
 const TRIGGERS: [[&str; 2]; 7] = [
@@ -40,12 +21,6 @@ const TRIGGERS: [[&str; 2]; 7] = [
     ["on early-write number", "at start-up disk event"],
     ["after at ", "after "],
 ];
-
-/// On a machine, this and a name end the lines of each process but the first.
-const ACTOR: &str = "\tin process ";
-
-/// So many like reads or writes in a row become one line.
-const SHORTEST_SERIES: usize = 3;
 
 /// What differs between the stories of protocols, of closures and of a file of machines.
 #[non_exhaustive]
@@ -112,7 +87,7 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
         );
     }
     let end = end_of(&again);
-    let steps: Vec<&Step> = trace.steps.iter().filter(|step| step.at <= end).collect();
+    let steps = until(&trace.steps, end);
     let mut size = style.names.shown(&case.faults);
     for [general, own] in TRIGGERS.iter().filter(|_| style.is_of_machines) {
         size = size.replace(general, own);
@@ -122,7 +97,8 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
         let count =
             requests.map(|step| step.value).collect::<std::collections::BTreeSet<_>>().len();
         // Those of the calm phase are no requests.
-        let count = count.max(steps.iter().filter(|step| logged(step, BEGINS).is_some()).count());
+        let lines = steps.iter().filter_map(Step::line);
+        let count = count.max(lines.filter(|line| matches!(line.act, Act::Begins(_))).count());
         size += &format!("; {count} operation{}", if count == 1 { "" } else { "s" });
     }
     let mut lines =
@@ -135,7 +111,7 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
     lines.push(String::new());
     match case.explanation(&trace.steps).filter(|_| !style.is_whole) {
         Some(explanation) => lines.extend(explanation),
-        None => lines.extend(events(&steps, case.point.simulation.setup().nodes, style)),
+        None => lines.extend(events(steps, case.point.simulation.setup().nodes, style)),
     }
     lines.extend((style.diagnose)(case, (again.verdict == Verdict::Stalled).then_some(end)));
     match &case.file {
@@ -174,8 +150,8 @@ pub(crate) fn of_run(
         }
         _ => headline(outcome, style),
     };
-    let told = Vec::from_iter(steps.iter().filter(|step| step.at <= end_of(outcome)));
-    [headline, events(&told, nodes, style).join("\n")]
+    let told = until(steps, end_of(outcome));
+    [headline, events(told, nodes, style).join("\n")]
 }
 
 /// When the story of a run ends.
@@ -202,239 +178,13 @@ fn seconds(time: Time) -> f64 {
     time.as_millis_f64() / 1e3
 }
 
-fn events(steps: &[&Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
-    let is_told = |step: &&Step| match step.kind {
-        StepKind::Send | StepKind::Violation => false,
-        StepKind::Deliver if style.has_job => false,
-        StepKind::Boot => step.at > Time::ZERO,
-        StepKind::Fault if step.what.starts_with("GST") => false,
-        _ if style.has_job && !style.is_whole && step.what.starts_with(&format!("{PRINTS}  ")) => {
-            false
-        }
-        _ => !style.is_of_machines || is_of_code(step),
-    };
-    let merged = with_misses(steps);
-    let told = Vec::from_iter(merged.iter().filter(is_told));
-    let joined = with_losses_joined(&with_series_joined(&told));
-    let mut lines = vec!["  seconds".to_owned()];
-    if style.is_whole {
-        lines.extend(told.iter().map(|step| line(step, nodes, &style.names)));
-        return lines;
-    }
-
-    let (mut left_out, mut is_in_gap) = (0, false);
-    for (step, place) in joined.iter().zip(places(&joined)) {
-        match place {
-            Place::Shown => {
-                let widest = if logged(step, LOSES).is_some() { WIDEST_LOSS } else { WIDEST };
-                let actor = without_actor(&step.what).1.map_or(0, str::len);
-                lines.push(clipped(line(step, nodes, &style.names), widest + actor));
-                is_in_gap = false;
-            }
-            Place::Gap if !is_in_gap => {
-                lines.push("        …".to_owned());
-                is_in_gap = true;
-            }
-            Place::Gap | Place::Dropped => {}
-        }
-        left_out += usize::from(place != Place::Shown);
-    }
-    if left_out > 0 {
-        lines.push(format!("  {left_out} events are left out; {} shows them", style.whole));
-    }
-    lines
+fn events(steps: &[Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
+    let Style { is_of_machines, has_job, ref names, .. } = *style;
+    let how_to_see_all = (!style.is_whole).then_some(style.whole.as_str());
+    Teller { nodes, names, is_of_machines, has_job, how_to_see_all }.lines(steps)
 }
 
-/// Whether a step is about the code under test, and not about its machine.
-fn is_of_code(step: &Step) -> bool {
-    match step.kind {
-        StepKind::Timer | StepKind::Durable | StepKind::Request => false,
-        StepKind::Landmark => step.what.starts_with("log: "),
-        StepKind::Indicate => !step.what.ends_with(ENDED) && !step.what.ends_with(CALM),
-        // Reads tell what came of segments, and the next boot what came of syncs.
-        _ => !step.what.starts_with(SEGMENT) && !step.what.starts_with(UNSYNCED),
-    }
-}
-
-/// What becomes of a step in a story.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Place {
-    Shown,
-    /// It is a detail, and leaves no mark.
-    Dropped,
-    Gap,
-}
-
-fn places(steps: &[Step]) -> Vec<Place> {
-    let mut places = vec![Place::Shown; steps.len()];
-    let shown = |places: &[Place]| {
-        Vec::from_iter((0..places.len()).filter(|at| places[*at] == Place::Shown))
-    };
-    if steps.len() <= MOST_LINES {
-        return places;
-    }
-
-    let is_message = |step: &Step| {
-        step.ends.is_some()
-            || step.kind == StepKind::Timer
-            || [READS, RESETS].iter().any(|start| logged(step, start).is_some())
-    };
-    for at in (0..steps.len()).rev().filter(|at| is_message(&steps[*at])).skip(LAST_MESSAGES) {
-        places[at] = Place::Dropped;
-    }
-    if shown(&places).len() <= MOST_LINES {
-        return places;
-    }
-
-    let (mut later_calls, mut later_lines) = (0, 0);
-    for (at, step) in steps.iter().enumerate().rev() {
-        let is_too_early = if step.kind == StepKind::Fault {
-            (later_calls, later_lines) = (0, 0);
-            false
-        } else if FILE_CALLS.iter().any(|start| logged(step, start).is_some()) {
-            later_calls += 1;
-            later_calls > LAST_FILE_CALLS
-        } else if step.what.starts_with(PRINTS) {
-            later_lines += 1;
-            later_lines > LAST_PRINTED_LINES
-        } else {
-            false
-        };
-        if is_too_early {
-            places[at] = Place::Dropped;
-        }
-    }
-
-    for at in shown(&places).into_iter().skip(MOST_LINES / 2).rev().skip(MOST_LINES / 2) {
-        let is_effect = EFFECTS.iter().any(|start| logged(&steps[at], start).is_some());
-        if steps[at].kind != StepKind::Fault && !is_effect {
-            places[at] = Place::Gap;
-        }
-    }
-    places
-}
-
-/// The line that a step has logged, if it begins with these words.
-fn logged<'a>(step: &'a Step, start: &str) -> Option<&'a str> {
-    let line = step.what.strip_prefix("log: ")?;
-    let without_count = line.trim_start_matches(char::is_numeric).strip_prefix(" times: ");
-    without_count.unwrap_or(line).starts_with(start).then_some(line)
-}
-
-fn without_actor(line: &str) -> (&str, Option<&str>) {
-    line.rsplit_once(ACTOR).map_or((line, None), |(words, actor)| (words, Some(actor)))
-}
-
-/// A read or a write, apart from its offset.
-fn transfer(step: &Step) -> Option<(&str, Option<u64>)> {
-    let (line, _) = without_actor(logged(step, WRITES).or_else(|| logged(step, READS))?);
-    let parts =
-        line.rsplit_once(" at ").and_then(|(what, at)| Some((what, Some(at.parse().ok()?))));
-    Some(parts.unwrap_or((line, None)))
-}
-
-fn with_series_joined(steps: &[&Step]) -> Vec<Step> {
-    let are_alike = |one: &&Step, other: &&Step| {
-        one.node == other.node
-            && without_actor(&one.what).1 == without_actor(&other.what).1
-            && transfer(one).zip(transfer(other)).is_some_and(|(one, other)| one.0 == other.0)
-    };
-
-    let mut joined = Vec::new();
-    for series in steps.chunk_by(are_alike) {
-        if series.len() < SHORTEST_SERIES {
-            joined.extend(series.iter().copied().cloned());
-            continue;
-        }
-        // The count comes first, because a long line loses its end.
-        let mut first = series[0].clone();
-        first.what = first.what.replacen("log: ", &format!("log: {} times: ", series.len()), 1);
-        if let Some((_, Some(last))) = transfer(series[series.len() - 1]) {
-            let end = without_actor(&first.what).0.len();
-            first.what.insert_str(end, &format!(" … {last}"));
-        }
-        joined.push(first);
-    }
-    joined
-}
-
-fn with_losses_joined(steps: &[Step]) -> Vec<Step> {
-    let is_loss = |step: &Step| logged(step, LOSES).is_some();
-    let are_of_one_boot =
-        |one: &Step, other: &Step| one.node == other.node && is_loss(one) && is_loss(other);
-
-    let mut joined = Vec::new();
-    for losses in steps.chunk_by(are_of_one_boot) {
-        if losses.len() <= MOST_LOSSES + 1 {
-            joined.extend_from_slice(losses);
-            continue;
-        }
-
-        // The loss of names comes first, so the others are all of files.
-        let (first, others) = losses.split_at(MOST_LOSSES);
-        let mut files = Vec::new();
-        for loss in others {
-            let rest = loss.what.split_once(" writes to ").map_or("", |(_, rest)| rest);
-            files.extend(rest.split([':', ',']).next());
-        }
-        let what = format!(
-            "log: {LOSES} unsynced writes to {} more files: {}",
-            others.len(),
-            files.join(", ")
-        );
-        joined.extend_from_slice(first);
-        joined.push(Step { what, ..others[0].clone() });
-    }
-    joined
-}
-
-/// The steps, with one for a message that arrives at a node that is down. The kernel has two.
-fn with_misses(steps: &[&Step]) -> Vec<Step> {
-    let mut merged: Vec<Step> = Vec::new();
-    for step in steps {
-        match merged.last_mut() {
-            Some(last)
-                if last.kind == StepKind::Deliver
-                    && step.kind == StepKind::Lose
-                    && step.what == "is down" =>
-            {
-                (last.kind, last.node) = (StepKind::Lose, None);
-                last.what += " is lost: the node is down";
-            }
-            _ => merged.push((*step).clone()),
-        }
-    }
-    merged
-}
-
-fn line(step: &Step, nodes: u32, names: &Names) -> String {
-    let name = |node: NodeId| {
-        node.0.checked_sub(nodes).map_or_else(|| names.of_node(node), |it| format!("c{it}"))
-    };
-    let what = step.what.strip_prefix("log: ").unwrap_or(&step.what).replace("\\\"", "\"");
-    let what = match without_actor(&what) {
-        (words, Some(actor)) => format!("[{actor}] {words}"),
-        (_, None) => what,
-    };
-    let words = match (step.kind, step.ends) {
-        (StepKind::Deliver, Some(ends)) => format!("gets from {} {what}", name(ends.from)),
-        (_, Some(ends)) => format!("{} → {}: {what}", name(ends.from), name(ends.to)),
-        (StepKind::Timer | StepKind::Durable | StepKind::Request, _) => {
-            format!("{} {what}", step.kind.word())
-        }
-        (StepKind::Lose, _) if what.starts_with(UNSYNCED) => {
-            "loses its latest unsynced writes".to_owned()
-        }
-        (StepKind::Fault, _) => names.shown(&what),
-        _ => what,
-    };
-    let width = names.all().iter().map(String::len).fold(3, usize::max);
-    format!("{:9.4}  {:width$} {words}", seconds(step.at), step.node.map(name).unwrap_or_default())
-}
-
-fn clipped(line: String, widest: usize) -> String {
-    match line.char_indices().nth(widest) {
-        Some((end, _)) => format!("{}…", &line[..end]),
-        None => line,
-    }
+/// The steps up to this time.
+fn until(steps: &[Step], end: Time) -> &[Step] {
+    &steps[..steps.partition_point(|step| step.at <= end)]
 }

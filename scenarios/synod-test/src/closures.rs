@@ -9,7 +9,7 @@ use std::time::Duration;
 use machines::invariant::{Invariant, Mode};
 use machines::read_back::{self, Reader};
 use machines::{Hosted, Node, Op, Program, System, TaskResult, linearizable, logs};
-use sim_core::machine::words::BEGINS;
+use sim_core::machine::Act;
 
 use crate::test::Test;
 
@@ -101,7 +101,7 @@ impl Test {
                     let own = Rc::clone(&own);
                     Box::pin(async move {
                         let mut operation = own.lock().await;
-                        logs::tell(|| format!("{BEGINS} {}", op.id()));
+                        logs::tell(|| Act::Begins(op.id()));
                         (*operation)(op).await
                     })
                 })

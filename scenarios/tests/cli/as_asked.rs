@@ -115,7 +115,7 @@ fn the_first_leader_that_is_named_leads_first() {
             let leads = trace
                 .steps
                 .iter()
-                .find(|step| step.kind == StepKind::Landmark && step.what.starts_with("Leader"));
+                .find(|step| step.kind == StepKind::Landmark && step.text().starts_with("Leader"));
             let first = leads.and_then(|step| step.node);
             (first != Some(NodeId(2))).then(|| format!("{first:?} leads first with seed {seed}"))
         });
@@ -134,13 +134,14 @@ fn the_nodes_liars_and_groups_that_are_named_are_those_of_the_run() {
         // Bargains have two parties.
         let scenario = of_text("a relation", &text).ok()?;
         let run = scenario.points[0].simulation.run(0);
-        let labels: Vec<&str> = run.strikes.iter().map(|strike| strike.label.as_str()).collect();
+        let labels: Vec<String> =
+            run.strikes.iter().map(|strike| strike.injected.to_string()).collect();
         let controller = if text.contains("primary-backup") { ", n6" } else { "" };
         let partition = format!("partition {{n0, n3}} | {{n1, n2, n4, n5{controller}}}");
         let is_right = labels
             .iter()
             .any(|label| label.starts_with("corrupt") && label.matches('n').count() == 3)
-            && labels.contains(&partition.as_str());
+            && labels.contains(&partition);
         Some(if is_right { Vec::new() } else { vec![format!("{labels:?}")] })
     });
 }

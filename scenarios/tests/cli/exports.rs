@@ -1,9 +1,13 @@
 //! `synod check` gives an exported history the verdict that the run's own checker gave it.
 
+use protocols::problem::kv::{self, Indication, Request, Response};
+use protocols::problem::register;
 use sampling::sample;
 use scenarios::export::history::{Form, history};
-use sim_core::id::NodeId;
-use sim_core::time::Time;
+use sim_core::detail::{Detail, Value};
+use sim_core::id::{ClientId, NodeId, NodeSet, OpId};
+use sim_core::injected::{Effect, Injected};
+use sim_core::time::{Duration, Time};
 use sim_core::trace::{Step, StepKind};
 
 use crate::driver::Desk;
@@ -32,63 +36,77 @@ fn every_store_exports_a_history_that_passes() {
     desk.says("trace quorum-store rate=1/s --export edn", 0, "do not guarantee linearizability");
 }
 
-/// Steps from lines such as `3 ? c0.0 put k1`: the time, the mark of the kind, and the words. `!` is of n0, `‼` of n1.
-fn steps(lines: &str) -> Vec<Step> {
-    let mut all = Vec::new();
-    for line in lines.split(';') {
-        let [at, mark, what] = line.trim().splitn(3, ' ').collect::<Vec<_>>()[..] else {
-            panic!("{line} is no step")
-        };
-        let kind = match mark {
-            "?" => StepKind::Request,
-            "#" => StepKind::Fault,
-            _ => StepKind::Indicate,
-        };
-        let (at, node) =
-            (Time::from_nanos(at.parse().unwrap()), Some(NodeId((mark == "‼").into())));
-        all.push(Step {
-            at,
-            event: 0,
-            cause: 0,
-            node,
-            kind,
-            ends: None,
-            value: 0,
-            what: what.into(),
-        });
-    }
-    all
+const fn op(client: u32) -> OpId {
+    OpId { client: ClientId(client), sequence: 0 }
+}
+
+fn step(nanos: u64, node: u32, kind: StepKind, detail: Detail) -> Step {
+    let (at, node) = (Time::from_nanos(nanos), Some(NodeId(node)));
+    Step { at, event: 0, cause: 0, node, kind, ends: None, value: 0, detail }
 }
 
 #[test]
 fn the_export_keeps_what_decides_the_verdict() {
     let desk = Desk::new("exports-cases");
-    let expiry = "Expired { key: 1, value: c0.0, ttl: 3s }";
+    let first = kv::Value(op(0));
+    let asks =
+        |at, client, request| step(at, 0, StepKind::Request, Detail::Request(op(client), request));
+    let tells =
+        |at, node, op, value| step(at, node, StepKind::Indicate, Detail::Indication(op, value));
+    let get = |at| asks(at, 1, Value::of(Request::Get { key: 1 }));
+    let answer = |at, node, response| {
+        tells(at, node, Some(op(1)), Value::of(Indication::Answered(response)))
+    };
+    let finds = |at, node, value| answer(at, node, Response::Value(value));
+    let expiry = |at, node| {
+        tells(
+            at,
+            node,
+            None,
+            Value::of(Indication::Expired { key: 1, value: first, ttl: Duration::from_secs(3) }),
+        )
+    };
+    let read = |at| asks(at, 2, Value::of(register::Request::Read { key: 1 }));
+    let found = |at, values| {
+        tells(at, 0, Some(op(2)), Value::of(register::Indication::Found { values, version: None }))
+    };
+
+    let swap = Value::of(Request::CompareAndSet { key: 1, expected: Some(first) });
+    let write = Value::of(register::Request::Write { key: 1 });
+    let liar = Injected::on("corrupt", Effect::Byzantine, NodeSet::from_iter([NodeId(1)]));
     let (all, registers) =
         (&[Form::Json, Form::Knossos, Form::Elle][..], &[Form::Json, Form::Knossos][..]);
     for (after_a_write, forms, code) in [
-        ("3 ? c1.0 get k1; 4 ! c1.0 Answered(read nothing)".to_owned(), all, 10),
-        (format!("3 ! {expiry}; 4 ? c1.0 get k1; 5 ! c1.0 Answered(read nothing)"), all, 0),
-        (format!("3 ? c1.0 get k1; 4 ! c1.0 Answered(read nothing); 4 ! {expiry}"), registers, 0),
-        (format!("3 ! {expiry}; 4 ? c1.0 get k1; 5 ! c1.0 Answered(read c0.0); 6 ‼ {expiry}"), all, 10),
+        (vec![get(3), finds(4, 0, None)], all, 10),
+        (vec![expiry(3, 0), get(4), finds(5, 0, None)], all, 0),
+        (vec![get(3), finds(4, 0, None), expiry(4, 0)], registers, 0),
+        (vec![expiry(3, 0), get(4), finds(5, 0, Some(first)), expiry(6, 1)], all, 10),
         // A failed compare-and-set is an observation; Elle has no notation for it.
-        ("3 ? c1.0 set k1 if c0.0; 4 ! c1.0 Answered(not set)".to_owned(), registers, 10),
+        (vec![asks(3, 1, swap), answer(4, 0, Response::Swapped(false))], registers, 10),
         // Operations that share an instant overlap.
-        ("2 ? c0.1 read k1; 3 ! c0.1 found nothing".to_owned(), all, 0),
-        ("3 ? c1.0 write k1; 4 ? c2.0 read k1; 5 ! c2.0 found [c0.0, c1.0]".to_owned(), all, 0),
+        (vec![read(2), found(3, Vec::new())], all, 0),
+        (vec![asks(3, 1, write), read(4), found(5, vec![first, kv::Value(op(1))])], all, 0),
         (
-            "3 # corrupt {n1}; 4 ? c1.0 get k1; 5 ‼ c1.0 Answered(read nothing); 6 ! c1.0 Answered(read c0.0)"
-                .to_owned(),
+            vec![
+                step(3, 0, StepKind::Fault, Detail::Fault(liar)),
+                get(4),
+                finds(5, 1, None),
+                finds(6, 0, Some(first)),
+            ],
             all,
             0,
         ),
     ] {
-        let steps = steps(&format!("1 ? c0.0 put k1; 2 ! c0.0 Answered(written); {after_a_write}"));
+        let mut steps = vec![
+            asks(1, 0, Value::of(Request::Put { key: 1 })),
+            tells(2, 0, Some(op(0)), Value::of(Indication::Answered(Response::Written))),
+        ];
+        steps.extend(after_a_write);
         for form in forms {
             let text = history(&steps, *form).expect("a history");
             desk.put("h", &text);
             let said = desk.synod(&["check", "h"]);
-            assert_eq!(said.code, code, "{after_a_write}\n{text}{}{}", said.out, said.err);
+            assert_eq!(said.code, code, "{steps:?}\n{text}{}{}", said.out, said.err);
         }
     }
 }

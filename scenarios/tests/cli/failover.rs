@@ -152,7 +152,7 @@ fn only_its_name_and_its_region_stand_for_the_controller() {
         assert_eq!(scenario.points[0].resolved()["protocol"]["nodes"], 3);
         let outcome = scenario.points[0].simulation.run(0);
         assert_eq!(outcome.verdict, Verdict::Pass, "{more}");
-        outcome.strikes[0].label.clone()
+        outcome.strikes[0].injected.to_string()
     };
     let placed = "round_trip = '2ms'\nregions = { a = ['n0', 'controller'], b = ['n1', 'n2'] }";
     for (regions, kind, target, label) in [

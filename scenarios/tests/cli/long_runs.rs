@@ -92,7 +92,7 @@ fn a_stream_has_the_steps_of_the_trace_and_describes_only_those_that_are_read() 
         assert_eq!(streamed(1), trace, "{}", entry.name);
         let sparse = streamed(usize::MAX).steps;
         assert!(sparse.iter().map(|it| it.value).eq(trace.steps.iter().map(|it| it.value)));
-        assert!(sparse.iter().any(|it| it.what.is_empty()), "{}", entry.name);
+        assert!(sparse.iter().any(|it| it.text().is_empty()), "{}", entry.name);
     }
 }
 

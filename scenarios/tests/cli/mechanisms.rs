@@ -84,8 +84,8 @@ fn slow_wall_clock_loses_a_later_write() {
         let scenario = of_text("phone.toml", &text).expect("a scenario");
         let (outcome, trace) = scenario.points[0].simulation.trace(0);
         assert_eq!(outcome.verdict, Verdict::Pass);
-        let last = trace.steps.iter().rev().find(|step| step.what.contains("Latest("));
-        let shown = &last.expect("a value is shown").what;
+        let last = trace.steps.iter().rev().find(|step| step.text().contains("Latest("));
+        let shown = &last.expect("a value is shown").text();
         assert!(shown.contains(&format!("Some({value})")), "{timestamps}: {shown}");
     }
 }

@@ -65,7 +65,7 @@ fn a_handler_reads_the_own_keys_of_its_protocol() {
     let simulation = build(&json!({ "depth": 7, "batch": 3 })).unwrap();
     let config = json!(simulation.config());
     assert_eq!([&config["depth"], &config["batch"]], [7, 3]);
-    assert!(simulation.trace(0).1.steps.iter().any(|step| step.what.contains("Depth(7)")));
+    assert!(simulation.trace(0).1.steps.iter().any(|step| step.text().contains("Depth(7)")));
 }
 
 #[test]

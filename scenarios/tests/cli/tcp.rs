@@ -119,7 +119,7 @@ fn time(state: &str, bytes: u64, mut setup: Setup, mut keys: Json, seed: u64) ->
         trace
             .steps
             .iter()
-            .find(|it| it.kind == kind && it.what.contains("Measured"))
+            .find(|it| it.kind == kind && it.text().contains("Measured"))
             .expect(&outcome.reason)
             .at
     };

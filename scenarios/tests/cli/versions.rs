@@ -115,7 +115,10 @@ fn idle_hotstuff_keeps_its_view() {
             let changed = format!("{:?}", ProtocolEvent::ViewChanged { term: 0 });
             let changed = changed.split(' ').next().expect("a name");
             assert_eq!(outcome.verdict, Verdict::Pass);
-            assert!(!trace.steps.iter().any(|step| step.what.starts_with(changed)), "seed {seed}");
+            assert!(
+                !trace.steps.iter().any(|step| step.text().starts_with(changed)),
+                "seed {seed}"
+            );
         }
     }
 }

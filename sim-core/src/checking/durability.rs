@@ -11,9 +11,6 @@ use crate::values::time::{Duration, Time};
 /// Every write that a client saw acknowledged is in the log of each later leader.
 pub const NO_LOST_WRITE: &str = "no_lost_write";
 
-/// How a step of a trace begins that names lost writes. `COUNT from TIME s to TIME s` follows.
-pub const LOST_WRITES: &str = "acknowledged writes are lost: ";
-
 /// The writes of one leader that the last leader lacks.
 pub(crate) struct Loss {
     pub(crate) node: NodeId,

@@ -20,6 +20,7 @@ use crate::interface::problem::{
 };
 use crate::interface::stores::Store;
 use crate::interface::workload::Workload;
+use crate::results::detail::{Detail, Value};
 use crate::values::digest::Digest;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::packed::PackedVec;
@@ -273,8 +274,9 @@ impl<Pr: Problem> ProblemApplication<Pr> {
 
     pub(crate) fn describe_request(&self, op: OpId, in_words: bool) -> Described {
         let request = self.clients.request(op);
-        let words = if in_words { format!("{op} {request:?}") } else { String::new() };
-        (words, Digest::of(&(op, request)))
+        let value =
+            if in_words { Value::of(Pr::Request::clone(&request)) } else { Value::default() };
+        (Detail::Request(op, value), Digest::of(&(op, request)))
     }
 
     pub(crate) fn describe_indication(
@@ -284,12 +286,11 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         in_words: bool,
     ) -> Described {
         let indication = self.indications.get(slot);
-        let words = match answers {
-            _ if !in_words => String::new(),
-            Some(op) => format!("{op} {indication:?}"),
-            None => format!("{indication:?}"),
+        let detail = match in_words {
+            true => Pr::traced(answers, indication),
+            false => Detail::Indication(answers, Value::default()),
         };
-        (words, Digest::of(&(answers, indication)))
+        (detail, Digest::of(&(answers, indication)))
     }
 
     /// Asks the checkers of some properties what is overdue. Returns when the next obligation falls due.

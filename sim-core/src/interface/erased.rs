@@ -14,6 +14,7 @@ use crate::checking::service::ServiceRecord;
 use crate::interface::batches::Batches;
 use crate::interface::coverage::CoverageMark;
 use crate::interface::groups::Groups;
+use crate::interface::machine::Line;
 use crate::interface::machine::MachineEvent;
 use crate::interface::message::{DiskMark, Forger, Lie, Stored};
 use crate::interface::premises::Premises;
@@ -22,6 +23,7 @@ use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::quorum_group::QuorumGroup;
 use crate::interface::unsent::Unsent;
 use crate::interface::voters::{VoterChange, Voters};
+use crate::results::detail::Detail;
 use crate::values::clock::{Clock, Sway};
 use crate::values::id::{ClientId, Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
@@ -224,7 +226,7 @@ pub(crate) enum Subject {
 }
 
 /// A value in words, and its digest.
-pub(crate) type Described = (String, u64);
+pub(crate) type Described = (Detail, u64);
 
 /// What the kernel has to know of a protocol once.
 #[derive(Clone, Copy, Debug)]
@@ -452,7 +454,7 @@ pub(crate) trait ErasedProtocol {
     fn timers(&self) -> Vec<String>;
 
     /// Takes a line that a node has logged.
-    fn take_log(&mut self, slot: u32) -> String;
+    fn take_log(&mut self, slot: u32) -> Line;
     /// The state of a node in the words of `Debug`; `None` while it is down.
     fn describe_state(&self, instance: InstanceId) -> Option<String>;
 

@@ -4,11 +4,13 @@
 //! outlives both: it closes the sockets of its process, or returns an error to it. So the kernel only tells it of them.
 
 mod evidence;
+mod line;
 
 use std::collections::BTreeSet;
 use std::path::Path;
 
 pub use self::evidence::{Doubt, Evidence, Goal};
+pub use self::line::{Act, DiskLoss, FileCall, Line, Segment};
 use crate::values::id::NodeId;
 use crate::values::time::Time;
 
@@ -44,20 +46,6 @@ pub enum MachineEvent {
     FirstFault,
     /// All faults have ended, except permanent ones. Only clients hear this.
     Calm,
-}
-
-/// How the lines of a machine begin or end that a story counts, joins or leaves out.
-#[doc(hidden)]
-pub mod words {
-    pub const READS: &str = "reads from";
-    pub const WRITES: &str = "writes to";
-    pub const RESETS: &str = "resets a connection with";
-    pub const PRINTS: &str = "prints:";
-    pub const LOSES: &str = "has lost";
-    pub const BEGINS: &str = "begins operation";
-    pub const SEGMENT: &str = "TCP segment";
-    pub const ENDED: &str = "is no longer awaited";
-    pub const CALM: &str = "reports on its calm phase";
 }
 
 /// What a [simulation](crate::simulation::Simulation::programs) of real programs can do beside its runs.

@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::fmt::Debug;
 use std::hash::Hash;
 
+use crate::results::detail::Detail;
 use crate::values::id::{NodeId, NodeSet, OpId};
 use crate::values::packed::Packing;
 use crate::values::rng::{Draw, Random as _, Stream, Streams};
@@ -23,6 +24,11 @@ pub trait Message: Clone + Debug + Hash + Send + 'static {
     /// Returns the size on the wire, in bytes; by default 64, whatever the message holds.
     fn bytes(&self) -> u32 {
         64
+    }
+
+    /// Returns the message as a trace keeps it.
+    fn traced(&self) -> Detail {
+        Detail::Own(format!("{self:?}"))
     }
 
     /// Returns the number of signatures that the receiver has to verify; `[cost]` sets the time for

@@ -21,6 +21,7 @@ use crate::checking::meaning::{About, Meaning};
 use crate::checking::report::Section;
 use crate::interface::groups::{Group, Groups};
 use crate::interface::workload::{GivenOperation, Workload};
+use crate::results::detail::{Detail, Value};
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::packed::Packing;
 use crate::values::rng::{ChaCha, Key, Stream, Streams};
@@ -33,9 +34,9 @@ pub trait Problem: Sized + Send + 'static {
     /// One-line description for lists.
     const SUMMARY: &'static str;
     /// Requests of clients.
-    type Request: Clone + Debug + Hash + Send;
+    type Request: Clone + Debug + Hash + Send + Sync + 'static;
     /// Indications of nodes to their application.
-    type Indication: Clone + Debug + Hash + Send;
+    type Indication: Clone + Debug + Hash + Send + Sync + 'static;
     /// The problem's own keys in the `[workload]` of a scenario.
     type Load: DeserializeOwned + Serialize + JsonSchema + Clone + Debug + Default + Send + Sync;
 
@@ -130,6 +131,10 @@ pub trait Problem: Sized + Send + 'static {
     }
     /// Returns the result of an operation, given the indication that answers it.
     fn answer(indication: &Self::Indication) -> Answer;
+    /// Returns an indication as a trace keeps it. `answers` is its operation, if it has one.
+    fn traced(answers: Option<OpId>, indication: &Self::Indication) -> Detail {
+        Detail::Indication(answers, Value::of(indication.clone()))
+    }
     /// Whether the indication is ground truth about the attack, and enters the history although the
     /// node is corrupt: its attempts and what it learned, for checkers and metrics. All other
     /// indications of corrupt nodes are ignored.

@@ -18,6 +18,7 @@ use crate::interface::erased::{
     Action, Call, Described, ErasedApplication, ErasedMessages, ErasedProtocol, HostFacts, Input,
     MadeStep, MessageId, RecordId, Subject,
 };
+use crate::interface::machine::Line;
 use crate::interface::message::{Message as _, Record as _, Stored};
 use crate::interface::problem::{Answer, Problem, Promise, Run};
 use crate::interface::protocol::audit::{Answered, RestartCheck, StepCheck};
@@ -28,6 +29,7 @@ use crate::interface::stores::MessageStore;
 use crate::interface::stores::Store;
 use crate::interface::voters::Voters;
 use crate::interface::workload::Workload;
+use crate::results::detail::Detail;
 use crate::values::digest::Digest;
 use crate::values::id::{Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::Streams;
@@ -468,7 +470,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
         soon.iter().map(touch).sum()
     }
 
-    fn take_log(&mut self, slot: u32) -> String {
+    fn take_log(&mut self, slot: u32) -> Line {
         self.stores.logs.take(slot)
     }
 
@@ -503,13 +505,16 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
 
     fn describe(&self, subject: Subject, in_words: bool) -> Described {
         match subject {
-            Subject::Message(message) => (
-                words(in_words, self.stores.messages.get(message)),
-                self.stores.messages.digest(message),
-            ),
+            Subject::Message(message) => {
+                let detail = match in_words {
+                    true => self.stores.messages.get(message).traced(),
+                    false => Detail::Own(String::new()),
+                };
+                (detail, self.stores.messages.digest(message))
+            }
             Subject::Timer(timer) => {
                 let timer = self.stores.timers.name(timer);
-                (words(in_words, &timer), Digest::of(&timer))
+                (Detail::Own(words(in_words, &timer)), Digest::of(&timer))
             }
             Subject::Request(op) => self.application.describe_request(op, in_words),
             Subject::Indication(answers, slot) => {

@@ -7,6 +7,7 @@ use crate::environment::fault::{Fault, FaultSpec, Shape, When};
 use crate::environment::setup::{Gst, NetworkSpec, Setup};
 use crate::environment::target::{Target, Targets};
 use crate::interface::protocol_event::ProtocolEvent;
+use crate::results::injected::Injected;
 use crate::results::outcome::FaultEvent;
 use crate::values::digest::Digest;
 use crate::values::id::{Cluster, NodeId, NodeSet, OpId};
@@ -311,8 +312,8 @@ impl<'a> Nemesis<'a> {
         self.open += usize::from(lasts.is_some());
         let spec = &self.specs[strike.fault];
         let endless = lasts.is_none() && self.gst == Gst::Auto;
-        let label = spec.fault.to_string();
-        let record = FaultEvent { fault: strike.fault, at: now, ended: None, label, changed: 0 };
+        let injected = Injected::Scheduled(Box::new(spec.fault.clone()));
+        let record = FaultEvent { fault: strike.fault, at: now, ended: None, injected, changed: 0 };
         let permanent = spec.permanent || endless;
         let (downed, held) = (NodeSet::EMPTY, NodeSet::EMPTY);
         self.active_faults.push(ActiveFault {

@@ -9,6 +9,7 @@ use crate::checking::checker::Class;
 use crate::checking::gauge::CurvePoint;
 use crate::checking::meaning::Better::{Less, More, Neither};
 use crate::checking::meaning::{Meaning, Over};
+use crate::results::injected::Injected;
 use crate::values::time::{Duration, Time};
 
 pub use crate::checking::gauge::{Measure, Metric};
@@ -308,7 +309,7 @@ pub struct RegionRequests {
 }
 
 /// An injected fault and its effect.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub struct FaultEvent {
     /// The entry of the schedule that it came from, by its place in
     /// [`Setup::faults`](crate::environment::setup::Setup::faults).
@@ -317,8 +318,8 @@ pub struct FaultEvent {
     pub at: Time,
     /// End time, if it ended.
     pub ended: Option<Time>,
-    /// A description, with all targets resolved.
-    pub label: String,
+    /// What it is, with its targets resolved.
+    pub injected: Injected,
     /// Size of the effect, in the unit of its kind
     /// ([`KindInfo::counts`](crate::environment::fault::KindInfo::counts)): for example messages
     /// lost or nodes crashed. 0 if it had no effect.

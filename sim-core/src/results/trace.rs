@@ -3,11 +3,17 @@
 //! A sweep keeps only the fingerprint; a full trace costs memory and is made on demand, by running
 //! the seed again. Determinism makes that exact.
 
+use std::any::Any;
+use std::borrow::Cow;
 use std::fmt;
 
+use super::detail::{Detail, Lost};
+use super::injected::Effect;
 use crate::checking::service::ServiceRecord;
 use crate::environment::fault::FaultSpec;
-use crate::values::id::NodeId;
+use crate::interface::machine::{Line, Segment};
+use crate::interface::protocol_event::ProtocolEvent;
+use crate::values::id::{NodeId, NodeSet, OpId};
 use crate::values::time::Time;
 
 macro_rules! step_kinds {
@@ -48,9 +54,6 @@ impl StepKind {
     }
 }
 
-/// How the step of kind [`StepKind::Lose`] begins in which a crash loses records that were not synced.
-pub const UNSYNCED: &str = "unsynced writes";
-
 /// Sender and receiver of a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Ends {
@@ -63,7 +66,7 @@ pub struct Ends {
 }
 
 /// One step of a run.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub struct Step {
     /// The time.
     pub at: Time,
@@ -80,16 +83,84 @@ pub struct Step {
     /// The digest of the value that it is about: a message, a timer, a request, what an application
     /// was told, or a protocol event; 0 if it is about none. Unlike words, it means the same in each build.
     pub value: u64,
-    /// A description of the step.
-    pub what: String,
+    /// What happens.
+    pub detail: Detail,
 }
 
 impl Step {
-    /// Returns the description with the sender and receiver.
+    /// Returns its message, timer, request or indication as `Debug` writes it, or what a segment carries. Other steps have
+    /// no such text.
+    pub fn value_text(&self) -> &str {
+        match &self.detail {
+            Detail::Own(text) | Detail::Segment(Segment::Data(text) | Segment::Other(text)) => text,
+            Detail::Request(_, value) | Detail::Indication(_, value) => &value.text,
+            _ => "",
+        }
+    }
+
+    /// Returns the operation that it requests or answers.
+    pub const fn operation(&self) -> Option<OpId> {
+        match self.detail {
+            Detail::Request(op, _) => Some(op),
+            Detail::Indication(op, _) | Detail::Noted(op, _) => op,
+            _ => None,
+        }
+    }
+
+    /// Returns its indication, if that has this type.
+    pub fn indication<T: Any>(&self) -> Option<&T> {
+        if let Detail::Indication(_, value) = &self.detail { value.get() } else { None }
+    }
+
+    /// Returns its line, if it has one.
+    pub const fn line(&self) -> Option<&Line> {
+        if let Detail::Noted(_, line) | Detail::Logged(line) = &self.detail {
+            Some(line)
+        } else {
+            None
+        }
+    }
+
+    /// Returns the term of which its node becomes the leader, if it does.
+    pub const fn term_led(&self) -> Option<u64> {
+        if let Detail::Announced(ProtocolEvent::Leader { term }) = self.detail {
+            Some(term)
+        } else {
+            None
+        }
+    }
+
+    /// Returns the nodes on which a fault with this effect begins, if one does.
+    pub fn hits(&self, effect: Effect) -> Option<&NodeSet> {
+        if let Detail::Fault(fault) = &self.detail { fault.nodes_with(effect) } else { None }
+    }
+
+    /// Returns whether an input is lost because its node is down.
+    pub const fn finds_down(&self) -> bool {
+        matches!(self.detail, Detail::Lost(Lost::NodeDown))
+    }
+
+    /// Returns whether a crash loses records that were not synced.
+    pub const fn loses_records(&self) -> bool {
+        matches!(self.detail, Detail::Lost(Lost::Records { .. }))
+    }
+
+    /// Returns the text of its detail.
+    pub fn text(&self) -> Cow<'_, str> {
+        match &self.detail {
+            Detail::Own(text) => text.into(),
+            other => other.to_string().into(),
+        }
+    }
+
+    /// Returns that text with the sender and receiver.
     pub fn words(&self) -> String {
-        let (what, Some(Ends { from, to, .. })) = (&self.what, self.ends) else {
-            return self.what.clone();
-        };
+        self.with_ends(&self.text())
+    }
+
+    /// Returns another text about it with the sender and receiver.
+    pub fn with_ends(&self, what: &str) -> String {
+        let Some(Ends { from, to, .. }) = self.ends else { return what.to_owned() };
         match (self.kind, self.node) {
             (StepKind::Send, _) => format!("to {to} {what}"),
             (StepKind::Deliver, _) => format!("from {from} {what}"),
@@ -188,13 +259,13 @@ pub struct Trace {
 
 /// Takes a trace while it is made, so that it need not fit into memory.
 pub trait StepSink {
-    /// Returns whether the description of a step is wanted, which takes most of the time and the memory. The step
-    /// has no description and no value yet.
+    /// Returns whether the message, timer, request or indication of a step is wanted, which takes most of the time and the
+    /// memory. The step does not have it yet.
     fn reads(&mut self, _step: &Step) -> bool {
         true
     }
 
-    /// Takes the next step. Its description may be empty if it was not wanted.
+    /// Takes the next step. That part of its detail is empty if it was not wanted.
     fn step(&mut self, step: Step);
 
     /// Takes the link of the next event, after the steps of that event.

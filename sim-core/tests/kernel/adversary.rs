@@ -64,7 +64,7 @@ fn an_equivocator_lies_to_odd_nodes_only_and_all_mouths_tell_the_same_lie() {
         let steps = trace.steps.iter().filter(|step| step.node == Some(NodeId(mouth)));
         let mut sent =
             steps.filter(|step| step.kind == StepKind::Send && step.words().contains(to));
-        let first = sent.find(|step| step.what.contains("Back"));
+        let first = sent.find(|step| step.text().contains("Back"));
         first.expect("the mouth answered").words()
     };
     assert!(!told(2, "to n0").contains("number: 1000"), "{}", told(2, "to n0"));

@@ -54,8 +54,8 @@ fn one_node_more_leaves_the_weather_between_the_others_alone() {
 fn crashes(toy: &Experiment<Echo>, seed: u64) -> Vec<(Time, String)> {
     let strikes = toy.run(seed).strikes.into_iter();
     strikes
-        .filter(|strike| strike.label.contains("crash"))
-        .map(|strike| (strike.at, strike.label))
+        .filter(|strike| strike.injected.to_string().contains("crash"))
+        .map(|strike| (strike.at, strike.injected.to_string()))
         .collect()
 }
 

@@ -327,7 +327,7 @@ fn profiles_strike_and_the_strikes_are_written_out() {
             let run = toy.run(seed);
             assert_ne!(run.verdict, Verdict::Panicked, "{name}: {}", run.reason);
             kinds.extend(run.strikes.iter().map(|strike| {
-                assert!(!strike.label.is_empty());
+                assert!(!strike.injected.to_string().is_empty());
                 toy.setup.faults[strike.fault].fault.kind()
             }));
         }
@@ -361,8 +361,8 @@ fn only_a_core_is_left_and_it_must_make_progress() {
     for seed in 0..20 {
         let (run, trace) = toy.trace(seed);
         assert_eq!((run.verdict, run.assumptions_held), (Verdict::Pass, true), "{}", run.reason);
-        let away = trace.steps.iter().find(|step| step.what.ends_with("stay down until the end"));
-        who.insert(away.expect("two of five stay away").what.clone());
+        let away = trace.steps.iter().find(|step| step.text().ends_with("stay down until the end"));
+        who.insert(away.expect("two of five stay away").text().into_owned());
     }
     assert!(who.len() > 5, "the core was always the same: {who:?}");
 }
@@ -396,6 +396,9 @@ fn a_region_fails_as_one() {
     let zone = Target::Zone("eu".to_owned());
     toy.setup.faults = vec![for_a_while(5_000, Fault::crash(zone), 500)];
     let run = toy.run(1);
-    assert_eq!((run.strikes[0].changed, run.strikes[0].label.as_str()), (2, "crash {n1, n3}"));
+    assert_eq!(
+        (run.strikes[0].changed, run.strikes[0].injected.to_string().as_str()),
+        (2, "crash {n1, n3}")
+    );
     assert_eq!(run.verdict, Verdict::Pass, "{}", run.reason);
 }

@@ -29,7 +29,7 @@ fn a_slow_disk_costs_nothing_of_the_budget_and_one_that_lies_does() {
         toy.setup.budget = Some(1);
         let fault = Fault::Disk { target: Target::All.into(), trouble };
         toy.setup.faults = vec![for_a_while(5_000, fault, 500)];
-        toy.run(1).strikes[0].label.contains("spares")
+        toy.run(1).strikes[0].injected.to_string().contains("spares")
     };
     assert!(!spares(DiskTrouble::Stall) && !spares(DiskTrouble::Slow(10)));
     assert!(spares(DiskTrouble::Lie) && spares(DiskTrouble::Fail));
@@ -47,7 +47,8 @@ fn requests_are_asked_twice_only_while_it_lasts() {
 #[test]
 fn a_partition_names_its_sides() {
     let run = struck(vec![for_a_while(5_000, Fault::apart(node(3)), 1_000)]);
-    let label = run.strikes[0].label.strip_prefix("partition ");
+    let text = run.strikes[0].injected.to_string();
+    let label = text.strip_prefix("partition ");
     let mut sides: Vec<&str> = label.expect("what it did").split(" | ").collect();
     sides.sort_unstable();
     assert_eq!(sides, ["{n0, n1, n2, n4}", "{n3}"]);

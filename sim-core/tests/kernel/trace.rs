@@ -42,7 +42,7 @@ fn a_step_about_a_message_names_its_ends_and_the_event_of_its_send() {
     for step in trace.steps.iter().filter(|step| step.kind == StepKind::Deliver) {
         let ends = step.ends.expect("a delivery has ends");
         assert_eq!((Some(ends.to), ends.sent), (step.node, step.cause), "{step}");
-        let sent = sends.iter().any(|send| send.ends == Some(ends) && send.what == step.what);
+        let sent = sends.iter().any(|send| send.ends == Some(ends) && send.detail == step.detail);
         assert!(sent || ends.from == ends.to, "{step} was sent by nobody");
     }
 }

@@ -96,7 +96,7 @@ fn a_one_way_cut_leaves_the_way_back_open() {
 fn the_leader_is_found_when_the_fault_strikes() {
     let mut toy = toy();
     toy.setup.faults = vec![crash(100, Target::Leader).lasting(ms(100))];
-    assert_eq!(toy.run(1).strikes[0].label, "crash {n0}");
+    assert_eq!(toy.run(1).strikes[0].injected.to_string(), "crash {n0}");
 }
 
 #[test]
@@ -110,7 +110,7 @@ fn a_strike_counts_its_events_from_a_time_and_finds_their_source() {
     ];
     // The first leader came before that time, and the second is n0 when it comes back.
     let strike = &toy.run(1).strikes[1];
-    assert_eq!((strike.at, &*strike.label), (at(157), "crash {n1}"));
+    assert_eq!((strike.at, &*strike.injected.to_string()), (at(157), "crash {n1}"));
 }
 
 #[test]
@@ -202,7 +202,7 @@ fn whom_the_budget_spares_is_drawn_among_all() {
     toy.setup.faults = vec![FaultSpec { tolerated: true, ..all }];
     let mut hits = [0; 5];
     for seed in 0..200 {
-        let label = toy.run(seed).strikes[0].label.clone();
+        let label = toy.run(seed).strikes[0].injected.to_string();
         let taken = label.split(" (").next().expect("a label").to_owned();
         (0..5).filter(|node| taken.contains(&format!("n{node}"))).for_each(|n| hits[n] += 1);
     }

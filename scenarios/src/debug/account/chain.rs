@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use sim_core::detail::Detail;
 use sim_core::id::NodeId;
+use sim_core::protocol_event::ProtocolEvent;
 use sim_core::trace::{Step, StepKind};
 
 use super::label::Label;
 use super::{MessageKey, key};
 use crate::base::numbers::{and, spoken};
-use crate::debug::event::Event;
 
 /// The most links that are followed.
 const MOST_LINKS: usize = 8;
@@ -53,8 +54,8 @@ fn arrival(steps: &[Step], handled: &[Step], event: u64) -> u64 {
     let Some(input) = of_event(handled, event).1.first().filter(is_input) else { return event };
     let sender = |step: &Step| step.ends.map(|ends| ends.from);
     let is_same = |step: &&Step| {
-        (step.node, step.kind, sender(step), &step.what)
-            == (input.node, input.kind, sender(input), &input.what)
+        (step.node, step.kind, sender(step), &step.detail)
+            == (input.node, input.kind, sender(input), &input.detail)
     };
     let earlier = &steps[..steps.partition_point(|step| step.event <= event)];
     earlier.iter().rev().take(NEAR).find(is_same).map_or(event, |step| step.event)
@@ -133,13 +134,13 @@ impl Link {
     fn of(steps: &[Step], handled: &[Step], lies: &BTreeSet<MessageKey>) -> Self {
         let last = steps.last().expect("a link has a message");
         let to = last.node.expect("a node receives a message");
-        let (label, none) = (Label::of(&last.what), Vec::new);
+        let (label, none) = (Label::of_step(last), Vec::new);
         let mut link =
             Self { label, to, messages: none(), prompts: none(), liars: BTreeSet::new() };
 
         for step in steps.iter().rev().take(NEAR).filter(|step| step.node == Some(to)) {
             let Some(ends) = step.ends.filter(|_| step.kind == StepKind::Deliver) else { continue };
-            if ends.from == to || Label::of(&step.what) != link.label {
+            if ends.from == to || Label::of_step(step) != link.label {
                 continue;
             }
             // A sender's second message belongs to an earlier round.
@@ -183,15 +184,17 @@ fn prompt(steps: &[Step], handled: &[Step], mut event: u64) -> Option<MessageKey
 
 fn origin(step: &Step) -> Option<String> {
     let node = step.node?;
-    Some(match (step.kind, Event::of(step)) {
-        (_, Event::Request { op, text: "" }) => format!("request {op} began at {node}"),
-        (_, Event::Request { op, text }) => {
-            let label = Label::of(text);
+    Some(match (step.kind, &step.detail) {
+        (_, Detail::Request(op, value)) if value.text.is_empty() => {
+            format!("request {op} began at {node}")
+        }
+        (_, Detail::Request(op, value)) => {
+            let label = Label::of(&value.text);
             // The number of a command only tells it from others, as that of the request does.
             let words = if label.name == "Command" { String::new() } else { label.long() };
             format!("request {op} began at {node}: {words}").trim_end_matches(": ").to_owned()
         }
-        (StepKind::Timer, _) => match Label::of(&step.what).name {
+        (StepKind::Timer, _) => match Label::of_step(step).name {
             name if name.starts_with(char::is_uppercase) => {
                 format!("the {name} timer of {node} fired")
             }
@@ -205,12 +208,16 @@ fn origin(step: &Step) -> Option<String> {
 /// What a node came to in a step, if it came to anything.
 fn result(step: &Step) -> Option<String> {
     let node = step.node?;
-    Some(match Event::of(step) {
-        Event::Indication { op: Some(op), text } => {
-            format!("{node} ended {op} with {}", Label::of(text).long())
+    Some(match &step.detail {
+        Detail::Indication(Some(op), value) => {
+            format!("{node} ended {op} with {}", Label::of(&value.text).long())
         }
-        Event::Indication { text, .. } => format!("{node} reported {}", Label::of(text).long()),
-        Event::Leader { term } => format!("{node} became leader of term {term}"),
+        Detail::Indication(None, value) => {
+            format!("{node} reported {}", Label::of(&value.text).long())
+        }
+        Detail::Announced(ProtocolEvent::Leader { term }) => {
+            format!("{node} became leader of term {term}")
+        }
         _ => return None,
     })
 }

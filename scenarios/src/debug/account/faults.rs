@@ -3,12 +3,14 @@
 use records::guard::guarded;
 use serde_json::Value as Json;
 use sim_core::fault::Fault;
+use sim_core::id::NodeSet;
+use sim_core::injected::{Effect, Injected};
+use sim_core::link_fault::LinkFault;
 use sim_core::outcome::{FaultEvent, Outcome, ViolationEvent};
 
 use super::label::with_plain_sets;
 use crate::base::key;
 use crate::base::numbers::{and, spoken};
-use crate::debug::event::Injected;
 use crate::load::point::{self, Point};
 
 /// The most entries of a schedule that are left out in turn, and the most events of all these runs.
@@ -100,30 +102,33 @@ fn latest(point: &Point, strikes: &[&FaultEvent]) -> String {
 
 /// A fault with its nodes and its time.
 fn described(point: &Point, strike: &FaultEvent) -> String {
-    let label = strike.label.split_once(" (budget ").map_or(&*strike.label, |(struck, _)| struck);
-    let (verb, rest) = label.split_once(' ').unwrap_or((label, ""));
-    let spec = point.simulation.setup().faults.get(strike.fault);
-    let what = match Injected::of(label) {
-        Injected::Down(_) | Injected::Pause(_) if rest.starts_with('{') => {
-            format!("{} of {rest}", noun(verb))
-        }
-        Injected::Byzantine(_) => match spec.map(|it| &it.fault) {
-            Some(Fault::Corrupt { conduct: Some(conduct), .. }) => {
-                format!("{rest} turning Byzantine ({})", conduct.strategy.name())
+    let fault = point.simulation.setup().faults.get(strike.fault).map(|spec| &spec.fault);
+    let what = match &strike.injected {
+        Injected::OnNodes { name, effect, nodes, .. } => match (effect, fault) {
+            (Effect::Down | Effect::Paused, _) => format!("{} of {nodes:?}", noun(name)),
+            (Effect::Byzantine, Some(Fault::Corrupt { conduct: Some(conduct), .. })) => {
+                format!("{nodes:?} turning Byzantine ({})", conduct.strategy.name())
             }
-            _ => format!("{rest} turning Byzantine"),
+            (Effect::Byzantine, _) => format!("{nodes:?} turning Byzantine"),
+            (Effect::Other, _) => format!("{name}{} on {nodes:?}", size(point, strike)),
         },
-        Injected::Partition(_) => {
-            format!("a partition that separates {}", rest.replace(" | ", " from "))
+        Injected::Partition(sides) => {
+            let sides = Vec::from_iter(sides.iter().map(|side| format!("{side:?}")));
+            format!("a partition that separates {}", sides.join(" from "))
+        }
+        Injected::ClientsCutOff(nodes) => {
+            format!("a partition that separates {nodes:?} from clients")
         }
         Injected::OneWay { from, to } => format!("a one-way cut from {from:?} to {to:?}"),
-        Injected::Reach(_) => format!("a partial partition in the shape of a {verb}"),
-        _ if label.contains(", ") && label.contains(" → ") => match spec.map(|it| &it.fault) {
-            Some(Fault::Link { messages, .. }) => on_links(label, messages),
-            _ => on_links(label, &[]),
-        },
-        _ if rest.starts_with('{') => format!("{verb}{} on {rest}", size(point, strike)),
-        _ => label.to_owned(),
+        Injected::Reach { shape, .. } => {
+            format!("a partial partition in the shape of a {}", shape.name())
+        }
+        Injected::Link { trouble, from, to } => {
+            let messages =
+                if let Some(Fault::Link { messages, .. }) = fault { &messages[..] } else { &[] };
+            on_links(trouble, messages, from.as_ref(), to.as_ref())
+        }
+        other => other.to_string(),
     };
 
     let from = match strike.at.as_nanos() {
@@ -147,23 +152,26 @@ fn noun(verb: &str) -> String {
     }
 }
 
-/// A label such as `reorder 5%, by 1s, all → {n0, n1}`, of a fault that strikes only these kinds of messages, if any.
-fn on_links(label: &str, messages: &[String]) -> String {
-    let Some((start, to)) = label.split_once(" → ") else { return label.to_owned() };
-    // Both the size of the fault and a set of senders can have commas.
-    let end_of_name = start.find(", {").or(start.rfind(", ")).unwrap_or_default();
-    let (name, from) = (&start[..end_of_name], start[end_of_name..].trim_start_matches(", "));
-
-    let name = match name.split_once(", ") {
-        Some((kind, size)) => format!("{kind} ({size})"),
-        None => name.replace("clog", "a clog, which holds messages back,"),
+/// A fault on the links between these nodes, or all. It hits only these kinds of messages, if any are named.
+fn on_links(
+    trouble: &LinkFault,
+    messages: &[String],
+    from: Option<&NodeSet>,
+    to: Option<&NodeSet>,
+) -> String {
+    let written = trouble.to_string();
+    let name = match (trouble, written.split_once(", ")) {
+        (LinkFault::Clog, _) => "a clog, which holds messages back,".to_owned(),
+        (_, Some((kind, size))) => format!("{kind} ({size})"),
+        (_, None) => written,
     };
+
     let only = if messages.is_empty() { String::new() } else { format!(" for {}", and(messages)) };
     match (from, to) {
-        ("all", "all") => format!("{name}{only} on all links"),
-        ("all", to) => format!("{name}{only} on all links to {to}"),
-        (from, "all") => format!("{name}{only} on all links from {from}"),
-        (from, to) => format!("{name}{only} on the links from {from} to {to}"),
+        (None, None) => format!("{name}{only} on all links"),
+        (None, Some(to)) => format!("{name}{only} on all links to {to:?}"),
+        (Some(from), None) => format!("{name}{only} on all links from {from:?}"),
+        (Some(from), Some(to)) => format!("{name}{only} on the links from {from:?} to {to:?}"),
     }
 }
 
@@ -186,18 +194,21 @@ mod tests {
 
     #[test]
     fn a_fault_on_links_names_its_size_its_messages_and_its_ends() {
-        let votes = ["Vote".to_owned()];
-        for (label, messages, expected) in [
-            ("loss 5%, all → {n0}", &[][..], "loss 5% on all links to {n0}"),
-            ("loss 5%, {n1, n2} → all", &votes, "loss 5% for Vote on all links from {n1, n2}"),
-            ("reorder 5%, by 1s, all → all", &[], "reorder 5% (by 1s) on all links"),
-            (
-                "duplicate 5%, copies 2, {n0, n1} → {n2}",
-                &[],
-                "duplicate 5% (copies 2) on the links from {n0, n1} to {n2}",
-            ),
-        ] {
-            assert_eq!(on_links(label, messages), expected);
-        }
+        let nodes = |all: &[u32]| NodeSet::from_iter(all.iter().copied().map(sim_core::id::NodeId));
+        let (one, two, votes) = (nodes(&[0]), nodes(&[1, 2]), ["Vote".to_owned()]);
+        let trouble = |keys: &str| toml::from_str::<LinkFault>(keys).unwrap();
+        let loss = trouble("kind = 'loss'\nprobability = '5%'");
+        let reorder = trouble("kind = 'reorder'\nprobability = '5%'\nby = '1s'");
+
+        assert_eq!(on_links(&loss, &[], None, Some(&one)), "loss 5% on all links to {n0}");
+        assert_eq!(
+            on_links(&loss, &votes, Some(&two), None),
+            "loss 5% for Vote on all links from {n1, n2}"
+        );
+        assert_eq!(on_links(&reorder, &[], None, None), "reorder 5% (by 1s) on all links");
+        assert_eq!(
+            on_links(&loss, &[], Some(&two), Some(&one)),
+            "loss 5% on the links from {n1, n2} to {n0}"
+        );
     }
 }

@@ -1,7 +1,9 @@
 //! Messages, requests and sets of nodes in words, without the punctuation of `Debug` or of JSON.
 
 use serde_json::Value as Json;
-use sim_core::machine::words::SEGMENT;
+use sim_core::detail::Detail;
+use sim_core::machine::Segment;
+use sim_core::trace::Step;
 
 use crate::base::diagnostic::clipped;
 use crate::base::numbers::and;
@@ -23,11 +25,16 @@ pub(crate) struct Label {
 }
 
 impl Label {
+    /// That of the message or the timer of a step.
+    pub(crate) fn of_step(step: &Step) -> Self {
+        let Detail::Segment(Segment::Data(data)) = &step.detail else {
+            return Self::of(&step.text());
+        };
+        let name = format!("“{}”", clipped(data.trim_end_matches("\\n"), LONGEST_VALUE));
+        Self { name, fields: Vec::new() }
+    }
+
     pub(crate) fn of(text: &str) -> Self {
-        if let Some(data) = payload(text) {
-            let name = format!("“{}”", clipped(data.trim_end_matches("\\n"), LONGEST_VALUE));
-            return Self { name, fields: Vec::new() };
-        }
         let mut label = match serde_json::from_str(text) {
             Ok(Json::Object(body)) => Self::of_json(&body),
             _ => Self::of_debug(&compact(text)),
@@ -89,11 +96,6 @@ impl Label {
             fields => format!("{} ({})", self.name, fields.join(", ")),
         }
     }
-}
-
-/// The data of a segment that a machine has sent.
-pub(crate) fn payload(text: &str) -> Option<&str> {
-    Some(text.strip_prefix(SEGMENT)?.strip_prefix(" \"")?.trim_end_matches('"'))
 }
 
 fn field(key: Option<&str>, value: &str) -> Option<String> {

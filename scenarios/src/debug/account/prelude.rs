@@ -2,17 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sim_core::detail::Detail;
 use sim_core::id::NodeId;
-use sim_core::machine::words::{LOSES, PRINTS};
+use sim_core::machine::{Act, Segment};
+use sim_core::protocol_event::ProtocolEvent;
 use sim_core::trace::{Step, StepKind};
 
-use super::label::{Label, payload, with_plain_sets};
+use super::label::{Label, with_plain_sets};
 use super::{MessageKey, key};
 use crate::base::diagnostic::clipped;
 use crate::base::numbers::{and, spoken};
-use crate::debug::event::{Event, variant};
 use crate::debug::export::message::{Fate, messages};
 use crate::debug::export::stall;
+use crate::debug::export::witness::variant;
 use crate::load::point::Point;
 
 /// Of each sort of thing, the last so many are told.
@@ -26,9 +28,6 @@ const MOST_NAMES: usize = 5;
 
 /// The most characters of a line that a program has printed or a machine has logged.
 const LONGEST_LINE: usize = 120;
-
-/// The start of a step that is a line of a program or a machine.
-const LOGGED: &str = "log: ";
 
 #[derive(Default)]
 pub(super) struct Prelude {
@@ -54,11 +53,12 @@ pub(crate) fn altered(steps: &[Step]) -> BTreeSet<MessageKey> {
 
 /// The line that a program has written to its output in this step.
 pub(crate) fn printed(step: &Step, is_machine: bool) -> Option<&str> {
-    let (start, is_line) = match is_machine {
-        true => (PRINTS, step.ends.is_none()),
-        false => (LOGGED, step.kind == StepKind::Landmark),
-    };
-    step.what.strip_prefix(start).filter(|_| is_line).map(str::trim_start)
+    match &step.line()?.act {
+        Act::Prints(text) => Some(text.trim_start()),
+        // A program on Maelstrom's wire logs what it prints.
+        Act::Other(text) if !is_machine => Some(text.trim_start()),
+        _ => None,
+    }
 }
 
 /// `involved` are the nodes whose messages matter; all do if it is empty.
@@ -70,7 +70,7 @@ pub(super) fn of(
 ) -> Prelude {
     let mut parts = Vec::from_iter(leaders(steps));
     parts.extend(notable(point, steps, involved));
-    let lost_writes = steps.iter().filter(|step| Event::of(step) == Event::LostWrites);
+    let lost_writes = steps.iter().filter(|step| step.loses_records());
     let forgetful = BTreeSet::from_iter(lost_writes.filter_map(|step| step.node));
     if !forgetful.is_empty() {
         let nodes = some_of(&forgetful);
@@ -92,10 +92,10 @@ pub(super) fn of(
             // What a liar withholds was never sent, so it has no kind.
             let name = message
                 .send
-                .map_or_else(|| "messages".to_owned(), |_| Label::of(message.what).name);
+                .map_or_else(|| "messages".to_owned(), |_| Label::of_step(message.content).name);
             lost.add(name, key(ends));
         } else if lies.contains(&key(ends)) {
-            falsified.add(Label::of(message.what).name, key(ends));
+            falsified.add(Label::of_step(message.content).name, key(ends));
         }
     }
     for (groups, opening) in [(falsified, "false messages arrived"), (lost, "messages were lost")] {
@@ -112,7 +112,7 @@ pub(super) fn of(
 fn leaders(steps: &[Step]) -> Option<String> {
     let mut all = Vec::new();
     for step in steps {
-        if let (Event::Leader { term }, Some(node)) = (Event::of(step), step.node) {
+        if let (Some(term), Some(node)) = (step.term_led(), step.node) {
             all.push(format!("{node} led term {term} from {}", spoken(step.at.as_millis_f64())));
         }
     }
@@ -125,8 +125,7 @@ fn notable(point: &Point, steps: &[Step], involved: &BTreeSet<NodeId>) -> Vec<St
     let (mut seen, mut told) = (BTreeSet::new(), Vec::new());
     for step in steps.iter().rev().filter(|step| step.kind == StepKind::Landmark) {
         let Some(node) = step.node.filter(|node| involved.contains(node)) else { continue };
-        let Some((_, name)) = step.what.split_once("Marked { name: \"") else { continue };
-        let name = name.split('"').next().unwrap_or_default();
+        let Detail::Announced(ProtocolEvent::Marked { name }) = step.detail else { continue };
         if let Some(mark) = point.entry.marks.iter().find(|mark| mark.name == name)
             && seen.insert(name)
         {
@@ -191,7 +190,7 @@ pub(super) fn waiting(steps: &[Step]) -> (String, Vec<MessageKey>) {
             let is_last = |step: &&Step| {
                 step.kind == StepKind::Send
                     && step.ends.is_some_and(|it| (it.from, it.to) == (from, *to))
-                    && variant(&step.what) == variant(&traffic.last)
+                    && variant(step.value_text()) == variant(&traffic.last)
             };
             messages.extend(steps.iter().rfind(is_last).and_then(|step| step.ends).map(key));
         }
@@ -203,15 +202,16 @@ pub(super) fn waiting(steps: &[Step]) -> (String, Vec<MessageKey>) {
     (sentence, messages)
 }
 
-/// The line of a machine, without the process that it is of.
 fn excerpt(line: &str) -> String {
-    clipped(line.split('\t').next().unwrap_or_default().trim(), LONGEST_LINE)
+    clipped(line.trim(), LONGEST_LINE)
 }
 
 /// The last segments of streams that carried data.
 pub(super) fn last_data(steps: &[Step]) -> Vec<MessageKey> {
     const MOST_SEGMENTS: usize = 10;
-    let has_data = |step: &&Step| step.kind == StepKind::Deliver && payload(&step.what).is_some();
+    let has_data = |step: &&Step| {
+        step.kind == StepKind::Deliver && matches!(step.detail, Detail::Segment(Segment::Data(_)))
+    };
     let last = steps.iter().rev().filter(has_data).take(MOST_SEGMENTS);
     last.filter_map(|step| step.ends.map(key)).collect()
 }
@@ -220,10 +220,10 @@ pub(super) fn last_data(steps: &[Step]) -> Vec<MessageKey> {
 pub(super) fn of_machines(steps: &[Step]) -> Option<String> {
     let mut parts = Vec::new();
     for step in steps {
-        if let (Some(line), Some(node)) = (step.what.strip_prefix(LOGGED), step.node)
-            && line.starts_with(LOSES)
+        if let (Some(line), Some(node)) = (step.line(), step.node)
+            && matches!(line.act, Act::Loses(_))
         {
-            parts.push(format!("{node} {}", with_plain_sets(&excerpt(line))));
+            parts.push(format!("{node} {}", with_plain_sets(&excerpt(&line.act.to_string()))));
         }
     }
     let last = parts.split_off(parts.len().saturating_sub(MOST));

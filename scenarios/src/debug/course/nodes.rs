@@ -1,13 +1,15 @@
 //! When each node leads, is down, or is affected by another fault.
 
 use reports::lanes::State;
+use sim_core::detail::{Detail, Lost};
 use sim_core::fault::{Exit, FaultKind};
 use sim_core::id::{NodeId, NodeSet};
+use sim_core::injected::{Effect, Injected};
 use sim_core::outcome::Outcome;
+use sim_core::protocol_event::ProtocolEvent;
 use sim_core::trace::{Step, StepKind};
 
 use super::period::Period;
-use crate::debug::event::{Event, Injected};
 use crate::load::point::Point;
 
 /// With more leaders than this beyond one for each fault, the protocol rotates them, and they would be noise.
@@ -85,33 +87,31 @@ impl NodeLog {
         }
     }
 
-    pub(super) fn take(&mut self, step: &Step, event: &Event<'_>) {
+    pub(super) fn take(&mut self, step: &Step) {
         let at = step.at.as_nanos();
-        match (crate::debug::event::has_quorum(step), self.without_quorum.last_mut()) {
-            (Some(false), _) => self.without_quorum.push([at, u64::MAX]),
-            (Some(true), Some([_, until])) => *until = at.min(*until),
-            _ => {}
-        }
-        match event {
-            Event::FaultStart(Injected::Down(victims)) => {
-                for victim in victims.iter() {
-                    if let Some(node) = self.nodes.get_mut(victim.index()) {
-                        node.down_since.get_or_insert(at);
-                    }
-                }
+        match (&step.detail, self.without_quorum.last_mut()) {
+            (Detail::Quorum(false), _) => self.without_quorum.push([at, u64::MAX]),
+            (Detail::Quorum(true) | Detail::Elected(_), Some([_, until])) => {
+                *until = at.min(*until)
             }
-            Event::FaultStart(Injected::Byzantine(nodes)) => self.byzantine.extend(nodes.iter()),
             _ => {}
         }
+        for victim in step.hits(Effect::Down).into_iter().flat_map(NodeSet::iter) {
+            if let Some(node) = self.nodes.get_mut(victim.index()) {
+                node.down_since.get_or_insert(at);
+            }
+        }
+        self.byzantine.extend(step.hits(Effect::Byzantine).into_iter().flat_map(NodeSet::iter));
+
         let Some(id) = step.node.filter(|id| id.index() < self.nodes.len()) else { return };
         let node = &mut self.nodes[id.index()];
-        if let Some(arrival) = node.arrival.take().filter(|_| *event != Event::FoundDown) {
+        if let Some(arrival) = node.arrival.take().filter(|_| !step.finds_down()) {
             node.alive = node.alive.max(Some(arrival));
         }
-        match *event {
+        match step.detail {
             // Churn, deployments and failed disks take a node down without a step, just after it was last seen.
-            Event::FoundDown => node.down_since = node.down_since.or(node.alive),
-            Event::Boot => {
+            Detail::Lost(Lost::NodeDown) => node.down_since = node.down_since.or(node.alive),
+            Detail::Boot => {
                 // A Byzantine node boots again when the adversary replaces its state.
                 let unannounced = node.alive.filter(|_| !self.byzantine.contains(id));
                 if let Some(since) = node.down_since.take().or(unannounced) {
@@ -120,14 +120,14 @@ impl NodeLog {
                 }
                 node.alive = Some(at);
             }
-            Event::Leader { term } => self.lead(id, term, at),
-            Event::Follower { .. } => {
+            Detail::Announced(ProtocolEvent::Leader { term }) => self.lead(id, term, at),
+            Detail::Announced(ProtocolEvent::Follower { .. }) => {
                 // A deposed leader acts as one until it steps down.
                 node.leads.extend(node.lead.take().map(|lead| [lead.since, at]));
             }
-            Event::Candidate { term } | Event::ViewChanged { term }
-                if node.lead.is_some_and(|lead| lead.term < term) =>
-            {
+            Detail::Announced(
+                ProtocolEvent::Candidate { term } | ProtocolEvent::ViewChanged { term },
+            ) if node.lead.is_some_and(|lead| lead.term < term) => {
                 node.stop_leading(at);
             }
             _ if step.kind == StepKind::Deliver => node.arrival = Some(at),
@@ -181,16 +181,16 @@ impl NodeLog {
         let setup = point.simulation.setup();
         let mut faults = Vec::new();
         for strike in outcome.strikes.iter().filter(|strike| strike.ended != Some(strike.at)) {
-            let (from, injected) = (strike.at.as_nanos(), Injected::of(&strike.label));
-            let is_byzantine = matches!(injected, Injected::Byzantine(_));
+            let (from, injected) = (strike.at.as_nanos(), &strike.injected);
+            let is_byzantine = injected.nodes_with(Effect::Byzantine).is_some();
             let ended = strike.ended.filter(|_| !is_byzantine).map(|at| at.as_nanos());
             faults.extend([from].into_iter().chain(ended.filter(|at| *at < end)));
             let fault = setup.faults.get(strike.fault).map(|spec| &spec.fault);
-            if fault.is_some_and(|it| it.exit() == Exit::Stop || has_no_state(it.kind(), &injected))
+            if fault.is_some_and(|it| it.exit() == Exit::Stop || has_no_state(it.kind(), injected))
             {
                 continue;
             }
-            for (nodes, state, label) in affected(&injected, setup.nodes) {
+            for (nodes, state, label) in affected(injected, setup.nodes) {
                 for node in nodes.iter().filter(|node| point.cluster().contains(*node)) {
                     let mut times = [from, ended.unwrap_or(u64::MAX)];
                     let lead = self.nodes[node.index()]
@@ -210,7 +210,7 @@ impl NodeLog {
                             continue;
                         }
                     }
-                    periods[node.index()].push(Period::new(times, state, label));
+                    periods[node.index()].push(Period::new(times, state, &label));
                 }
             }
         }
@@ -221,26 +221,32 @@ impl NodeLog {
 }
 
 /// Whether a fault affects no node, only ends or starts others, or takes nodes down, which the steps show.
-fn has_no_state(kind: FaultKind, injected: &Injected<'_>) -> bool {
+fn has_no_state(kind: FaultKind, injected: &Injected) -> bool {
     match kind {
         FaultKind::Heal
         | FaultKind::Restart
         | FaultKind::Churn
         | FaultKind::Deploy
         | FaultKind::ClientCrash => true,
-        FaultKind::SwizzleClog => !matches!(injected, Injected::Other { name: "clog", .. }),
+        FaultKind::SwizzleClog => !matches!(injected, Injected::Clog(_)),
         _ => false,
     }
 }
 
 /// The nodes that a fault puts into a state while it lasts, in a cluster of `count`.
-fn affected<'a>(injected: &Injected<'a>, count: u32) -> Vec<(NodeSet, State, &'a str)> {
+fn affected(injected: &Injected, count: u32) -> Vec<(NodeSet, State, String)> {
     let size = |set: &NodeSet| set.iter().filter(|node| node.0 < count).count() as u32;
     let is_minority = |set: &NodeSet| size(set) <= count / 2;
     match injected {
-        Injected::Down(_) => Vec::new(),
-        Injected::Pause(nodes) => vec![(nodes.clone(), State::Paused, "paused")],
-        Injected::Byzantine(nodes) => vec![(nodes.clone(), State::Byzantine, "Byzantine")],
+        Injected::OnNodes { effect: Effect::Down, .. }
+        | Injected::StayDown(_)
+        | Injected::ClientsCutOff(_) => Vec::new(),
+        Injected::OnNodes { effect: Effect::Paused, nodes, .. } => {
+            vec![(nodes.clone(), State::Paused, "paused".to_owned())]
+        }
+        Injected::OnNodes { effect: Effect::Byzantine, nodes, .. } => {
+            vec![(nodes.clone(), State::Byzantine, "Byzantine".to_owned())]
+        }
         Injected::Partition(sides) => {
             const SIDES: [&str; 4] =
                 ["cut off, side A", "cut off, side B", "cut off, side C", "cut off, side D"];
@@ -249,31 +255,40 @@ fn affected<'a>(injected: &Injected<'a>, count: u32) -> Vec<(NodeSet, State, &'a
             let is_split = minorities.len() > 1 && minorities.iter().any(|side| size(side) > 1);
             let labels = SIDES.into_iter().filter(|_| is_split).chain(std::iter::repeat("cut off"));
             let labelled = minorities.into_iter().zip(labels);
-            labelled.map(|(side, label)| (side.clone(), State::CutOff, label)).collect()
+            labelled.map(|(side, label)| (side.clone(), State::CutOff, label.to_owned())).collect()
         }
-        Injected::Reach(reach) => {
+        Injected::Reach { reach, .. } => {
             let mut all = Vec::new();
             for (node, peers) in (0..).zip(reach) {
                 let node = NodeSet::from_iter([NodeId(node)]);
                 if is_minority(peers) {
-                    all.push((node, State::CutOff, "cut off"));
+                    all.push((node, State::CutOff, "cut off".to_owned()));
                 } else if size(peers) < count {
-                    all.push((node, State::Impaired, "links cut"));
+                    all.push((node, State::Impaired, "links cut".to_owned()));
                 }
             }
             all
         }
         // Each end still has most of its links.
         Injected::OneWay { from, to } if size(from).max(size(to)) < count / 2 => {
-            vec![(from.iter().chain(to.iter()).collect(), State::Impaired, "link cut")]
+            vec![(from.iter().chain(to.iter()).collect(), State::Impaired, "link cut".to_owned())]
         }
         Injected::OneWay { from, to } if from.len() <= to.len() => {
-            vec![(from.clone(), State::CutOff, "output cut")]
+            vec![(from.clone(), State::CutOff, "output cut".to_owned())]
         }
-        Injected::OneWay { to, .. } => vec![(to.clone(), State::CutOff, "input cut")],
-        Injected::Other { name, nodes } => {
+        Injected::OneWay { to, .. } => vec![(to.clone(), State::CutOff, "input cut".to_owned())],
+        other => {
+            let name = match other {
+                Injected::OnNodes { name, .. } => (*name).to_owned(),
+                // A bar has room for the kind and its first size.
+                Injected::Link { trouble, .. } => {
+                    trouble.to_string().split(", ").next().unwrap_or_default().to_owned()
+                }
+                Injected::Clog(_) => "clog".to_owned(),
+                _ => other.to_string(),
+            };
             let all = || (0..count).map(NodeId).collect();
-            vec![(nodes.clone().unwrap_or_else(all), State::Impaired, name)]
+            vec![(other.nodes().unwrap_or_else(all), State::Impaired, name)]
         }
     }
 }

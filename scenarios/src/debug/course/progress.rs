@@ -3,17 +3,20 @@
 use std::collections::BTreeMap;
 
 use reports::lanes::State;
+use sim_core::detail::Detail;
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::outcome::{Outcome, Verdict};
+use sim_core::protocol_event::ProtocolEvent;
 use sim_core::service::{Outage, ServiceRecord};
 use sim_core::time::Time;
+use sim_core::trace::Step;
 
 use super::nodes::NodeStates;
 use super::period::Period;
 use super::served::{self, Served, percent};
 use crate::base::diagnostic::{clean, clipped};
-use crate::debug::event::{Event, Report};
 use crate::debug::incident::attacks;
+use crate::debug::indication::Reached;
 use crate::load::point::Point;
 use crate::runs::decisions::option_name;
 
@@ -92,35 +95,46 @@ impl ProgressLog {
         !matches!(self.measured, Measured::Answers | Measured::Attacks)
     }
 
-    pub(super) fn take(&mut self, at: u64, node: NodeId, event: &Event<'_>) {
-        match (event, self.measured) {
-            (Event::Decided, Measured::Decided) => _ = self.reached.entry(node).or_insert(at),
-            (Event::Decided, Measured::Delivered) => self.deliveries.push(at),
+    pub(super) fn take(&mut self, at: u64, node: NodeId, step: &Step) {
+        let has_decided = step.detail == Detail::Announced(ProtocolEvent::Decided);
+        match self.measured {
+            Measured::Decided if has_decided => _ = self.reached.entry(node).or_insert(at),
+            Measured::Delivered if has_decided => self.deliveries.push(at),
             _ => {}
         }
-        match event.report() {
-            Report::Decided { value } => {
+
+        match Reached::of(step) {
+            Some(Reached::Decided(choice)) => {
                 self.reached.entry(node).or_insert(at);
-                self.values.entry(value.to_owned()).or_insert(at);
+                self.values.entry(choice.to_string()).or_insert(at);
             }
-            Report::Learned { rumour }
-                if self.values.is_empty() || self.values.contains_key(rumour) =>
+            Some(Reached::Learned(rumour))
+                if self.values.is_empty() || self.values.contains_key(&rumour.to_string()) =>
             {
                 self.reached.entry(node).or_insert(at);
-                self.values.entry(rumour.to_owned()).or_insert(at);
+                self.values.entry(rumour.to_string()).or_insert(at);
             }
-            Report::JobDone { job } => _ = self.values.entry(job.to_owned()).or_insert(at),
-            Report::Belief { member, is_dead } => self.beliefs.push((at, node, member, is_dead)),
-            Report::Shows(versions) => {
-                for (source, version) in versions {
-                    let own =
-                        self.shown.entry(source.to_owned()).or_default().entry(node).or_default();
-                    if own.last().is_none_or(|(last, _)| *last < version) {
-                        own.push((version, at));
-                    }
+            Some(Reached::JobDone(job)) => _ = self.values.entry(format!("{job:?}")).or_insert(at),
+            Some(Reached::Belief { member, is_dead }) => {
+                self.beliefs.push((at, node, member, is_dead))
+            }
+            Some(Reached::View(seen)) => {
+                for dot in seen.last_dots() {
+                    self.show(at, node, dot.node.to_string(), dot.sequence.into());
                 }
             }
+            Some(Reached::Entry(key, version)) => {
+                self.show(at, node, format!("{key:?}"), version.into())
+            }
             _ => {}
+        }
+    }
+
+    /// Notes that a node shows this version of a writer or a key.
+    fn show(&mut self, at: u64, node: NodeId, source: String, version: u64) {
+        let own = self.shown.entry(source).or_default().entry(node).or_default();
+        if own.last().is_none_or(|(last, _)| *last < version) {
+            own.push((version, at));
         }
     }
 

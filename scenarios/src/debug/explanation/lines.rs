@@ -1,13 +1,16 @@
 //! The lines of an explanation: each input, with what it changed and what the node did.
 
+use sim_core::detail::{Detail, Lost};
+use sim_core::protocol_event::ProtocolEvent;
 use sim_core::trace::{Step, StepKind};
 
 use super::{Explanation, Moment, Rank};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::wrapping::wrapped;
+#[cfg(feature = "command-line")]
+use crate::debug::account::is_mark;
 use crate::debug::account::label::Label;
 use crate::debug::change::compact;
-use crate::debug::event::Event;
 use crate::load::label::with_names;
 use crate::load::point::Point;
 
@@ -49,10 +52,9 @@ pub(crate) fn short_lines(point: &Point, explanation: &Explanation<'_>) -> Vec<S
             lines.push(format!("{:>10}  {} more", "…", std::mem::take(&mut left_out)));
         }
 
-        let steps = Vec::from_iter(moment.steps.iter().map(in_words));
-        let plain = Moment { steps: &steps, ..*moment };
-        let mut words = vec![describe(point, &steps[0])];
-        words.extend(outputs(point, &plain).into_iter().filter(|it| !it.starts_with("Marked")));
+        let mut words = vec![worded(point, &moment.steps[0], &in_words(&moment.steps[0]))];
+        let rest = moment.steps[1..].iter().filter(|step| !is_mark(step));
+        words.extend(outputs(point, moment, rest.map(|step| (step, in_words(step)))));
         let text = with_names(point, &clean(&fitted(&words, ROOM * MOST_LINES)));
         let text = text.replace(" (", "(").replace('(', " (");
         let mut margin = margin(moment);
@@ -67,20 +69,18 @@ pub(crate) fn short_lines(point: &Point, explanation: &Explanation<'_>) -> Vec<S
     lines
 }
 
-/// A step with a label in place of the `Debug` text of its value.
+/// The text of a step, with a label in place of the `Debug` text of its value.
 #[cfg(feature = "command-line")]
-fn in_words(step: &Step) -> Step {
+fn in_words(step: &Step) -> String {
     use crate::debug::account::label::with_plain_sets;
-    let what = match (step.kind, Event::of(step)) {
-        (_, Event::Leader { .. }) | (StepKind::Lose, _) => return step.clone(),
-        (StepKind::Fault, _) => with_plain_sets(&step.what),
-        (_, Event::Request { op, text } | Event::Indication { op: Some(op), text }) => {
-            format!("{op} {}", Label::of(text).long())
+    match &step.detail {
+        Detail::Request(op, value) | Detail::Indication(Some(op), value) => {
+            format!("{op} {}", Label::of(&value.text).long())
         }
-        _ if step.what.starts_with("log: ") => return step.clone(),
-        _ => Label::of(&step.what).long(),
-    };
-    Step { what, ..step.clone() }
+        Detail::Lost(_) | Detail::Logged(_) => step.text().into_owned(),
+        _ if step.kind == StepKind::Fault => with_plain_sets(&step.text()),
+        _ => Label::of_step(step).long(),
+    }
 }
 
 /// The time of a moment, with a mark if it is the violating one.
@@ -98,10 +98,13 @@ pub(crate) fn lines(point: &Point, explanation: &Explanation<'_>) -> Vec<String>
         let most = ROOM * MOST_LINES * if moment.rank >= Rank::Cited { 2 } else { 1 };
         let mut margin = margin(moment);
 
-        let input = vec![describe(point, &compacted(&moment.steps[0]))];
+        let (first, rest) = moment.steps.split_first().expect("a moment has a step");
+        let input = vec![worded(point, first, &compacted(first, &first.text()))];
+        let outputs =
+            outputs(point, moment, rest.iter().map(|step| (step, step.text().into_owned())));
         let changes =
             moment.changes.iter().map(|change| format!("{} {}", change.path, change.how)).collect();
-        for (lead, items) in [("", input), ("  Δ ", changes), ("  ", outputs(point, moment))] {
+        for (lead, items) in [("", input), ("  Δ ", changes), ("  ", outputs)] {
             if items.is_empty() {
                 continue;
             }
@@ -143,26 +146,30 @@ fn fitted(items: &[String], most: usize) -> String {
     )
 }
 
-fn compacted(step: &Step) -> Step {
+fn compacted(step: &Step, text: &str) -> String {
     match step.kind {
-        StepKind::Fault | StepKind::Lose | StepKind::Landmark => step.clone(),
-        _ => Step { what: compact(&step.what), ..step.clone() },
+        StepKind::Fault | StepKind::Lose | StepKind::Landmark => text.to_owned(),
+        _ => compact(text),
     }
 }
 
 /// What a node did after its input. A message has its fields where it arrives, unless the story ends before that or
-/// it may be a lie.
-fn outputs(point: &Point, moment: &Moment<'_>) -> Vec<String> {
+/// it may be a lie. Each of the steps comes with its text.
+fn outputs<'a>(
+    point: &Point,
+    moment: &Moment<'_>,
+    steps: impl Iterator<Item = (&'a Step, String)>,
+) -> Vec<String> {
     let has_lie = moment.steps.iter().any(|step| step.kind == StepKind::Alter);
     let mut outputs = Vec::new();
     let mut sent: Vec<(String, Vec<String>)> = Vec::new();
-    for step in &moment.steps[1..] {
+    for (step, text) in steps {
         match (step.kind, step.ends) {
             (StepKind::Send, Some(ends)) => {
                 let message = if has_lie || moment.rank == Rank::Violating {
-                    compact(&step.what)
+                    compact(&text)
                 } else {
-                    Label::of(&step.what).name
+                    Label::of(&text).name
                 };
                 match sent.iter_mut().find(|(known, _)| *known == message) {
                     Some((_, receivers)) => receivers.push(ends.to.to_string()),
@@ -182,14 +189,14 @@ fn outputs(point: &Point, moment: &Moment<'_>) -> Vec<String> {
                     None => outputs.push(describe(point, step)),
                 }
             }
-            _ if Event::of(step) == Event::FoundDown => {
+            _ if step.finds_down() => {
                 outputs.push("lost, since it is down".to_owned());
             }
-            (StepKind::Landmark, _) if !matches!(Event::of(step), Event::Leader { .. }) => {
-                outputs.push(compact(&step.what));
+            (StepKind::Landmark, _) if step.term_led().is_none() => {
+                outputs.push(compact(&text));
             }
             _ => {
-                let words = describe(point, &compacted(step));
+                let words = worded(point, step, &compacted(step, &text));
                 let subject = step.node.map(|node| format!("{node} ")).unwrap_or_default();
                 outputs.push(
                     words.strip_prefix(&subject).unwrap_or(&words).trim_end_matches(':').to_owned(),
@@ -205,22 +212,30 @@ fn outputs(point: &Point, moment: &Moment<'_>) -> Vec<String> {
 }
 
 pub(crate) fn describe(point: &Point, step: &Step) -> String {
+    worded(point, step, &step.text())
+}
+
+/// A step as a clause, with this text for its detail.
+fn worded(point: &Point, step: &Step, text: &str) -> String {
     let node = step.node.map(|node| format!("{node} ")).unwrap_or_default();
     let is_client = step.node.is_some_and(|node| node.0 >= point.cluster().n);
-    match (step.kind, Event::of(step)) {
-        (_, Event::Leader { term }) => format!("{node}leads (term {term})"),
-        (_, Event::Boot) if step.event == 0 => format!("{node}starts"),
-        (_, Event::Boot) => format!("{node}restarts"),
-        (_, Event::LostWrites) => format!("{node}loses {}", step.what),
-        (StepKind::Send, _) => format!("{node}sends {}", step.words()),
-        (StepKind::Deliver, _) => format!("{node}gets {}", step.words()),
-        (StepKind::Request, _) if is_client => format!("{node}requests {}", step.what),
-        (StepKind::Request, _) => format!("{node}is asked {}", step.what),
-        (StepKind::Indicate, _) => format!("{node}reports {}", step.what),
-        (StepKind::Landmark, _) => format!("{node}announces {}", step.what),
-        (StepKind::Lose, _) => format!("lost: {node}{}", step.words().trim_end_matches(" lost")),
-        (StepKind::Timer, _) => format!("{node}timer {}", step.what),
-        (StepKind::Durable, _) => format!("{node}has synced {}", step.what),
-        _ => format!("{node}{}", step.words()),
+    let with_ends = step.with_ends(text);
+    match (step.kind, &step.detail) {
+        (_, Detail::Announced(ProtocolEvent::Leader { term })) => {
+            format!("{node}leads (term {term})")
+        }
+        (StepKind::Boot, _) if step.event == 0 => format!("{node}starts"),
+        (StepKind::Boot, _) => format!("{node}restarts"),
+        (_, Detail::Lost(Lost::Records { .. })) => format!("{node}loses {text}"),
+        (StepKind::Send, _) => format!("{node}sends {with_ends}"),
+        (StepKind::Deliver, _) => format!("{node}gets {with_ends}"),
+        (StepKind::Request, _) if is_client => format!("{node}requests {text}"),
+        (StepKind::Request, _) => format!("{node}is asked {text}"),
+        (StepKind::Indicate, _) => format!("{node}reports {text}"),
+        (StepKind::Landmark, _) => format!("{node}announces {text}"),
+        (StepKind::Lose, _) => format!("lost: {node}{}", with_ends.trim_end_matches(" lost")),
+        (StepKind::Timer, _) => format!("{node}timer {text}"),
+        (StepKind::Durable, _) => format!("{node}has synced {text}"),
+        _ => format!("{node}{with_ends}"),
     }
 }

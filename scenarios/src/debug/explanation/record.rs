@@ -162,7 +162,7 @@ impl StepSink for Recorder {
             .take_while(|place| steps[*place].event == input.event);
         let arrival = of_event.find(|place| {
             steps[*place].node == input.node
-                && steps[*place].what == input.what
+                && steps[*place].detail == input.detail
                 && steps[*place].kind == input.kind
         });
 

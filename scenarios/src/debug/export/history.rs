@@ -10,10 +10,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
+use protocols::problem::{kv, register};
 use serde_json::{Value as Json, json};
+use sim_core::detail::{Detail, Value};
+use sim_core::id::{NodeSet, OpId};
+use sim_core::injected::Effect;
 use sim_core::trace::Step;
-
-use crate::debug::event::{Event, Injected, Report};
 
 /// How a history is written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -67,49 +69,49 @@ struct Operation {
 /// The first number that stands for an expiry, above those of all operations of clients.
 const FIRST_EXPIRY: u64 = 1 << 48;
 
-/// The number of an operation such as `c1.7`, which is also what it writes.
-fn number(op: &str) -> Option<(u64, u64)> {
-    let (client, sequence) = op.strip_prefix('c')?.split_once('.')?;
-    let (client, sequence): (u64, u64) = (client.parse().ok()?, sequence.parse().ok()?);
-    Some((client, client << 24 | (sequence + 1)))
+/// The number of an operation, which is also what it writes.
+fn number(op: OpId) -> u64 {
+    u64::from(op.client.0) << 24 | (u64::from(op.sequence) + 1)
 }
 
-/// A value such as `c1.7`, or `nothing`.
-fn value(words: &str) -> Option<Option<u64>> {
-    match words {
-        "nothing" => Some(None),
-        op => Some(Some(number(op)?.1)),
-    }
-}
-
-fn asked(words: &str) -> Option<(u64, Action)> {
-    let (verb, rest) = words.split_once(' ')?;
-    let (key, condition) = rest.split_once(' ').unwrap_or((rest, ""));
-    let key = key.strip_prefix('k')?.parse().ok()?;
-    let action = match verb {
-        "get" | "read" => Action::Read,
-        "put" | "write" => Action::Write,
-        "set" => Action::Swap { expected: value(condition.strip_prefix("if ")?)? },
-        _ => return None,
+/// The key of a request, and what it does to that.
+fn asked(request: &Value) -> Option<(u64, Action)> {
+    let (key, action) = match (request.get(), request.get()) {
+        (Some(kv::Request::Get { key }), _)
+        | (_, Some(register::Request::Read { key } | register::Request::ReadAt { key, .. })) => {
+            (key, Action::Read)
+        }
+        (Some(kv::Request::Put { key }), _)
+        | (_, Some(register::Request::Write { key } | register::Request::WriteAt { key, .. })) => {
+            (key, Action::Write)
+        }
+        (Some(kv::Request::CompareAndSet { key, expected }), _) => {
+            (key, Action::Swap { expected: expected.map(|value| number(value.0)) })
+        }
+        (None, None) => return None,
     };
-    Some((key, action))
+    Some((u64::from(*key), action))
 }
 
 /// What an answer says; `None` for a redirect, and for what answers nothing.
-fn answered(words: &str) -> Option<End> {
-    // An answer may come from a state that is a little old.
-    let within = words.strip_prefix("AnsweredWithin { response: ");
-    let within = within.and_then(|it| Some(it.split_once(", staleness")?.0));
-    let plain = words.strip_prefix("Answered(").and_then(|it| it.strip_suffix(')'));
-    match plain.or(within).unwrap_or(words) {
-        "written" | "set" => Some(End::Ok { found: Vec::new() }),
-        "not set" => Some(End::Failed),
-        words => {
-            let found = words.strip_prefix("read ").or_else(|| words.strip_prefix("found "))?;
-            let found: Option<Vec<_>> =
-                found.split([',', ' ', '[', ']']).filter(|it| !it.is_empty()).map(value).collect();
-            Some(End::Ok { found: found?.into_iter().flatten().collect() })
-        }
+fn answered(answer: &Value) -> Option<End> {
+    let found =
+        |values: &[kv::Value]| End::Ok { found: values.iter().map(|it| number(it.0)).collect() };
+    match (answer.get(), answer.get()) {
+        (
+            Some(
+                kv::Indication::Answered(response)
+                | kv::Indication::AnsweredWithin { response, .. },
+            ),
+            _,
+        ) => Some(match response {
+            kv::Response::Value(value) => found(value.as_slice()),
+            kv::Response::Written | kv::Response::Swapped(true) => found(&[]),
+            kv::Response::Swapped(false) => End::Failed,
+        }),
+        (_, Some(register::Indication::Found { values, .. })) => Some(found(values)),
+        (_, Some(register::Indication::Written { .. })) => Some(found(&[])),
+        _ => None,
     }
 }
 
@@ -117,34 +119,33 @@ fn answered(words: &str) -> Option<End> {
 fn operations(steps: &[Step]) -> Option<Vec<Operation>> {
     let last = steps.last()?.at.as_nanos();
     let mut all: Vec<Operation> = Vec::new();
-    let mut places: BTreeMap<&str, usize> = BTreeMap::new();
+    let mut places: BTreeMap<OpId, usize> = BTreeMap::new();
     let (mut expiries, mut byzantine) = (BTreeSet::new(), BTreeSet::new());
     for step in steps {
-        let (at, event) = (step.at.as_nanos(), Event::of(step));
-        match event {
-            Event::Request { op, text: words } if !places.contains_key(op) => {
-                let ((client, value), (key, action)) = (number(op)?, asked(words)?);
-                places.insert(op, all.len());
-                let (client, end) = (Some(client), End::Unknown);
+        let at = step.at.as_nanos();
+        byzantine.extend(step.hits(Effect::Byzantine).into_iter().flat_map(NodeSet::iter));
+        match &step.detail {
+            Detail::Request(op, request) if !places.contains_key(op) => {
+                let (value, (key, action)) = (number(*op), asked(request)?);
+                places.insert(*op, all.len());
+                let (client, end) = (Some(op.client.0.into()), End::Unknown);
                 all.push(Operation { client, key, value, action, invoked: at, ended: last, end });
             }
-            Event::FaultStart(Injected::Byzantine(nodes)) => byzantine.extend(nodes.iter()),
-            Event::Indication { .. } if step.node.is_some_and(|node| byzantine.contains(&node)) => {
-            }
-            Event::Indication { op, text: words } => {
-                if let Some(place) = op.and_then(|op| places.get(op))
+            Detail::Indication(..) if step.node.is_some_and(|node| byzantine.contains(&node)) => {}
+            Detail::Indication(op, answer) => {
+                if let Some(place) = op.and_then(|op| places.get(&op))
                     && all[*place].end == End::Unknown
-                    && let Some(end) = answered(words)
+                    && let Some(end) = answered(answer)
                 {
                     (all[*place].ended, all[*place].end) = (at, end);
                 }
                 // Every node announces an expiry, and the first one counts.
-                if let Report::KeyExpired { key, value } = event.report()
-                    && expiries.insert((key, value))
+                if let Some(kv::Indication::Expired { key, value, .. }) = answer.get()
+                    && expiries.insert((*key, value.0))
                 {
                     all.push(Operation {
                         client: None,
-                        key,
+                        key: (*key).into(),
                         value: FIRST_EXPIRY + expiries.len() as u64,
                         action: Action::Expire,
                         invoked: at,
@@ -282,38 +283,42 @@ fn event(index: usize, process: u64, operation: &Operation, is_end: bool, form: 
 
 #[cfg(test)]
 mod tests {
-    use sim_core::time::Time;
-    use sim_core::trace::StepKind;
+    use sim_core::time::Duration;
 
     use super::*;
+    use crate::debug::sample::{indication, op, request};
 
-    fn step(at: u64, kind: StepKind, what: &str) -> Step {
-        let (node, ends) = (None, None);
-        let at = Time::from_nanos(at);
-        Step { at, event: at.as_nanos(), cause: 0, node, kind, ends, value: 0, what: what.into() }
+    fn found(values: &[OpId]) -> register::Indication {
+        register::Indication::Found {
+            values: values.iter().copied().map(kv::Value).collect(),
+            version: None,
+        }
     }
 
     #[test]
     fn every_answer_that_a_client_got_is_in_the_history() {
-        let found = |words: &str| match answered(words) {
+        let count = |answer: Value| match answered(&answer) {
             Some(End::Ok { found }) => found.len(),
-            other => panic!("{words}: {other:?}"),
+            other => panic!("{answer:?}: {other:?}"),
         };
-        assert_eq!(found("AnsweredWithin { response: read c3.4, staleness: 30s }"), 1);
-        assert_eq!(found("Answered(read nothing)"), 0);
-        assert_eq!(found("found [c1.0, c2.7]"), 2);
+        let (response, staleness) =
+            (kv::Response::Value(Some(kv::Value(op(3, 4)))), Duration::from_secs(30));
+        assert_eq!(count(Value::of(kv::Indication::AnsweredWithin { response, staleness })), 1);
+        assert_eq!(count(Value::of(kv::Indication::Answered(kv::Response::Value(None)))), 0);
+        assert_eq!(count(Value::of(found(&[op(1, 0), op(2, 7)]))), 2);
     }
 
     #[test]
     fn a_client_that_is_not_answered_goes_on_as_another_process() {
+        let swap = kv::Request::CompareAndSet { key: 3, expected: Some(kv::Value(op(0, 0))) };
         let steps = [
-            step(1, StepKind::Request, "c0.0 put k3"),
-            step(2, StepKind::Indicate, "c0.0 Redirect { leader: None }"),
-            step(3, StepKind::Request, "c0.0 put k3"),
-            step(4, StepKind::Request, "c0.1 set k3 if c0.0"),
-            step(5, StepKind::Indicate, "c0.1 Answered(not set)"),
-            step(6, StepKind::Request, "c0.2 read k3"),
-            step(7, StepKind::Indicate, "c0.2 found c0.0"),
+            request(1, op(0, 0), kv::Request::Put { key: 3 }),
+            indication(2, Some(op(0, 0)), kv::Indication::Redirect { leader: None }),
+            request(3, op(0, 0), kv::Request::Put { key: 3 }),
+            request(4, op(0, 1), swap),
+            indication(5, Some(op(0, 1)), kv::Indication::Answered(kv::Response::Swapped(false))),
+            request(6, op(0, 2), register::Request::Read { key: 3 }),
+            indication(7, Some(op(0, 2)), found(&[op(0, 0)])),
         ];
         let edn = history(&steps, Form::Knossos).expect("a history");
         let expected = "{:index 0, :time 1, :process 0, :type :invoke, :f :write, :value [3 1], :generator \"synod\"}\n\
@@ -325,6 +330,6 @@ mod tests {
         assert_eq!(edn, expected);
         let elle = history(&steps, Form::Elle).expect("a history");
         assert!(elle.contains(":f :txn, :value [[:r 3 1] [:w 3 2]]}"), "{elle}");
-        assert_eq!(history(&[step(1, StepKind::Request, "c0.0 Command(1)")], Form::Json), None);
+        assert_eq!(history(&[request(1, op(0, 0), "a command")], Form::Json), None);
     }
 }

@@ -115,8 +115,8 @@ fn arrow(step: &Step, message: &Message<'_>, ended: bool) -> String {
         Fate::Delivered if ended => "->>",
         _ => "-->>",
     };
-    let Message { from, to, what, .. } = message;
-    format!("    {from}{head}{to}: {:.9} {}\n", step.at, label(what))
+    let Message { from, to, content, .. } = message;
+    format!("    {from}{head}{to}: {:.9} {}\n", step.at, label(&content.text()))
 }
 
 fn note(step: &Step, lanes: &BTreeSet<NodeId>, names: &Names) -> Option<String> {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
+use sim_core::detail::Detail;
 use sim_core::trace::{Step, StepKind};
 
 use super::fields::fields;
@@ -19,12 +20,9 @@ pub(crate) fn object(step: &Step) -> Json {
 }
 
 fn fields_of(step: &Step) -> Option<Json> {
-    // What a client asks begins with the name of its operation.
-    let fields = match step.kind {
-        StepKind::Request | StepKind::Indicate => {
-            fields(step.what.split_once(' ').map_or("", |(_, words)| words))
-        }
-        _ => fields(&step.what),
+    let fields = match &step.detail {
+        Detail::Request(_, value) | Detail::Indication(_, value) => fields(&value.text),
+        _ => fields(&step.text()),
     };
     (!fields.is_string()).then_some(fields)
 }
@@ -36,7 +34,7 @@ fn without_fields(step: &Step) -> Json {
         "cause": step.cause,
         "node": step.node,
         "kind": step.kind.word(),
-        "what": step.what,
+        "what": step.text(),
     });
     if let Some(ends) = step.ends {
         object["from"] = json!(ends.from);

@@ -72,7 +72,12 @@ fn faults(outcome: &Outcome) -> Section {
     }
     let rows = outcome.strikes.iter().map(|strike| {
         let ended = strike.ended.map_or_else(|| "never".to_owned(), |at| format!("{at} s"));
-        vec![format!("{} s", strike.at), ended, strike.label.clone(), strike.changed.to_string()]
+        vec![
+            format!("{} s", strike.at),
+            ended,
+            strike.injected.to_string(),
+            strike.changed.to_string(),
+        ]
     });
     section.table(["at", "until", "what", "changed"], rows.collect())
 }

@@ -1,21 +1,24 @@
 //! A run as the space–time diagram of a report reads it: columns of numbers, and each text once.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use records::states::{differing, fields};
 use records::texts::Texts;
 use serde::Serialize;
+use sim_core::detail::Detail;
 use sim_core::id::{NodeId, NodeSet};
-use sim_core::machine::words::SEGMENT;
+use sim_core::injected::{Effect, Injected};
+use sim_core::machine::Segment;
 use sim_core::outcome::Outcome;
+use sim_core::protocol_event::ProtocolEvent;
 use sim_core::time::Time;
 use sim_core::trace::{NodeState, Step, Trace};
 
 use crate::base::diagnostic::clipped;
-use crate::debug::account::label::{Label, payload, with_plain_sets};
+use crate::debug::account::label::{Label, with_plain_sets};
 use crate::debug::account::{self, Account, altered, printed};
-use crate::debug::event::{Event, Injected};
 use crate::debug::export::message::{Fate, messages};
 use crate::debug::export::witness::named;
 use crate::load::label::with_names;
@@ -60,7 +63,7 @@ struct Document<'a> {
     /// The steps in which programs print, each with its line.
     output: Vec<(usize, &'a str)>,
     end: u64,
-    texts: Vec<&'a str>,
+    texts: Vec<Cow<'a, str>>,
     steps: Steps,
     messages: Messages,
     faults: Vec<Fault>,
@@ -126,11 +129,12 @@ impl Run<'_> {
     }
 
     /// The name of a fault in a picture.
-    pub(crate) fn fault_name(point: &Point, label: &str) -> String {
-        let is_lie = matches!(label.strip_prefix("corrupt "), Some(rest) if !rest.contains('→'));
-        let label =
-            if is_lie { label.replacen("corrupt", "Byzantine", 1) } else { label.to_owned() };
-        with_names(point, &label)
+    pub(crate) fn fault_name(point: &Point, fault: &Injected) -> String {
+        let mut fault = fault.clone();
+        if let Injected::OnNodes { name, effect: Effect::Byzantine, .. } = &mut fault {
+            *name = "Byzantine";
+        }
+        with_names(point, &with_plain_sets(&fault.to_string()))
     }
 
     pub(crate) fn with_account(&self, account: &Account, most: usize) -> String {
@@ -153,17 +157,10 @@ impl Run<'_> {
             steps: used.iter().filter(|at| shown.contains(at)).map(|at| at - shown.start).collect(),
         });
         let faults = outcome.strikes.iter().map(|strike| {
-            let injected = Injected::of(&strike.label);
-            let is_lie = matches!(injected, Injected::Byzantine(_));
-            let struck = match injected {
-                Injected::Down(nodes) | Injected::Pause(nodes) | Injected::Byzantine(nodes) => {
-                    Some(nodes)
-                }
-                Injected::Other { nodes, .. } => nodes,
-                _ => None,
-            };
+            let is_lie = strike.injected.nodes_with(Effect::Byzantine).is_some();
+            let struck = strike.injected.nodes();
             let struck = struck.map(|nodes| nodes.iter().map(|node| lane(&lanes, node)).collect());
-            let name = Self::fault_name(self.point, &with_plain_sets(&strike.label));
+            let name = Self::fault_name(self.point, &strike.injected);
             (strike.at.as_nanos(), strike.ended.map(Time::as_nanos), name, struck, is_lie)
         });
         let tables = || {
@@ -286,9 +283,9 @@ fn told<'a>(
         }
         let key = message.send.or(message.end).and_then(|at| steps[at].ends).map(account::key);
         // A machine's other segments of the same event only open or close a stream.
-        let is_bare = message.what.starts_with(SEGMENT) && payload(message.what).is_none();
+        let is_bare = matches!(message.content.detail, Detail::Segment(Segment::Other(_)));
         if !is_bare && key.is_some_and(|key| account.causes.contains(&key)) {
-            let label = Label::of(message.what);
+            let label = Label::of_step(message.content);
             causes.push((told.from.len(), label.name.clone(), label.long()));
         }
         told.altered.push(u8::from(key.is_some_and(|key| lies.contains(&key))));
@@ -301,7 +298,7 @@ fn told<'a>(
             Fate::Lost => 1,
             Fate::Pending => 2,
         });
-        told.text.push(texts.place(message.what));
+        told.text.push(texts.place(message.content.text()));
     }
     (told, causes)
 }
@@ -332,7 +329,7 @@ fn columns<'a>(steps: &'a [Step], lanes: &[NodeId], texts: &mut Texts<'a>) -> St
         columns.cause.push(if step.cause == 0 { 0 } else { step.event - step.cause });
         columns.lane.push(step.node.map_or(-1, |node| lane(lanes, node) as i64));
         columns.kind.push(step.kind as u8);
-        columns.text.push(texts.place(&step.what));
+        columns.text.push(texts.place(step.text()));
     }
     columns
 }
@@ -342,18 +339,21 @@ fn roles(steps: &[Step], lanes: &[NodeId]) -> Vec<(usize, u64, &'static str, u64
     let (mut roles, mut down) = (Vec::new(), NodeSet::EMPTY);
     for step in steps {
         let at = step.at.as_nanos();
-        let (role, term) = match Event::of(step) {
-            Event::Boot => ("up", 0),
-            Event::Leader { term } => ("leader", term),
-            Event::Candidate { term } => ("candidate", term),
-            Event::Follower { term } | Event::ViewChanged { term } => ("up", term),
-            Event::FaultStart(Injected::Down(nodes)) => {
-                down.extend(nodes.iter());
-                roles.extend(nodes.iter().map(|node| (lane(lanes, node), at, "down", 0)));
-                continue;
-            }
+        if let Some(nodes) = step.hits(Effect::Down) {
+            down.extend(nodes.iter());
+            roles.extend(nodes.iter().map(|node| (lane(lanes, node), at, "down", 0)));
+        }
+        let (role, term) = match step.detail {
+            Detail::Boot => ("up", 0),
+            Detail::Announced(ProtocolEvent::Leader { term }) => ("leader", term),
+            Detail::Announced(ProtocolEvent::Candidate { term }) => ("candidate", term),
+            Detail::Announced(
+                ProtocolEvent::Follower { term } | ProtocolEvent::ViewChanged { term },
+            ) => ("up", term),
             // Churn and failed disks take a node down without a step of their own.
-            Event::FoundDown if step.node.is_some_and(|node| !down.contains(node)) => ("down", 0),
+            _ if step.finds_down() && step.node.is_some_and(|node| !down.contains(node)) => {
+                ("down", 0)
+            }
             _ => continue,
         };
         if let Some(node) = step.node {

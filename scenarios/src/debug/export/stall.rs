@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use records::guard::shielded;
 use sim_core::id::NodeId;
+use sim_core::injected::Effect;
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind};
 
-use crate::debug::event::{Event, Injected, variant};
+use super::witness::variant;
 use crate::load::point::Point;
 
 /// The most nodes that are described. The state of each takes a run.
@@ -62,7 +63,7 @@ fn grouped<'a>(messages: impl Iterator<Item = (NodeId, NodeId, &'a str)>) -> Vec
 fn sent(step: &Step) -> Option<(NodeId, NodeId, &str)> {
     step.ends
         .filter(|ends| step.kind == StepKind::Send && ends.from != ends.to)
-        .map(|ends| (ends.from, ends.to, &*step.what))
+        .map(|ends| (ends.from, ends.to, step.value_text()))
 }
 
 fn since_last_fault(steps: &[Step]) -> &[Step] {
@@ -88,12 +89,12 @@ impl Stall {
             calm[calm.len() / 2..]
                 .iter()
                 .filter(own(StepKind::Timer))
-                .for_each(|step| *timers.entry(variant(&step.what)).or_default() += 1);
+                .for_each(|step| *timers.entry(variant(step.value_text())).or_default() += 1);
             let last =
                 steps.iter().rfind(|step| step.node == Some(node)).map_or(0, |step| step.event);
-            let is_crash = |step: &Step| match Event::of(step) {
-                Event::FaultStart(Injected::Down(nodes)) => nodes.contains(node),
-                event => event == Event::FoundDown && step.node == Some(node),
+            let is_crash = |step: &Step| {
+                step.hits(Effect::Down).is_some_and(|nodes| nodes.contains(node))
+                    || step.finds_down() && step.node == Some(node)
             };
             let is_down = steps.iter().any(|step| step.event >= last && is_crash(step));
             let can_repeat = point.simulation.facts().is_repeatable && !is_down;

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use expect_test::expect;
 use serde_json::Value;
+use sim_core::detail::{Cause, Detail, Lost};
 use sim_core::id::NodeId;
+use sim_core::protocol_event::ProtocolEvent;
 use sim_core::time::Time;
 use sim_core::trace::{Ends, Step, StepKind};
 
@@ -12,19 +14,11 @@ use super::message::Fate;
 use super::past::causal_past;
 use super::{TraceSelection, mermaid, ndjson, perfetto, shiviz, text};
 use crate::base::error::Error;
+use crate::debug::sample::{crash, own};
 
-fn step(event: u64, cause: u64, node: Option<u32>, kind: StepKind, what: &str) -> Step {
+fn step(event: u64, cause: u64, node: Option<u32>, kind: StepKind, detail: Detail) -> Step {
     let at = Time::from_nanos(event * 1_000_000);
-    Step {
-        at,
-        event,
-        cause,
-        node: node.map(NodeId),
-        kind,
-        ends: None,
-        value: 0,
-        what: what.to_owned(),
-    }
+    Step { at, event, cause, node: node.map(NodeId), kind, ends: None, value: 0, detail }
 }
 
 /// The same step, about a message between these nodes that was sent in that event.
@@ -36,22 +30,22 @@ fn between(from: u32, to: u32, sent: u64, step: Step) -> Step {
 fn tiny() -> Vec<Step> {
     use StepKind::{Alter, Boot, Deliver, Fault, Landmark, Lose, Send, Timer};
     vec![
-        step(0, 0, Some(0), Boot, "boots"),
-        step(0, 0, Some(1), Boot, "boots"),
-        step(1, 0, None, Fault, "crash n3; #1"),
-        step(2, 0, Some(0), Timer, "Tick"),
-        between(0, 1, 2, step(2, 0, Some(0), Send, "Ask { a: 1 }")),
-        between(0, 2, 2, step(2, 0, Some(0), Send, "Ask { a: 1 }")),
-        between(0, 2, 2, step(2, 0, None, Lose, "cut")),
-        between(0, 3, 2, step(2, 0, Some(0), Send, "Ask { a: 1 }")),
-        between(0, 1, 2, step(3, 2, Some(1), Deliver, "Ask { a: 1 }")),
-        between(1, 0, 3, step(3, 2, Some(1), Send, "Yes(1)")),
-        between(1, 0, 3, step(3, 2, None, Alter, "damaged on the way")),
-        between(0, 3, 2, step(4, 2, Some(3), Deliver, "Ask { a: 1 }")),
-        step(4, 2, Some(3), Lose, "is down"),
-        between(1, 0, 3, step(5, 3, Some(0), Deliver, "Yes(2)")),
-        step(5, 3, Some(0), Landmark, "Leader { term: 1 }"),
-        between(0, 1, 5, step(5, 3, Some(0), Send, "Bye")),
+        step(0, 0, Some(0), Boot, Detail::Boot),
+        step(0, 0, Some(1), Boot, Detail::Boot),
+        step(1, 0, None, Fault, crash(3)),
+        step(2, 0, Some(0), Timer, own("Tick")),
+        between(0, 1, 2, step(2, 0, Some(0), Send, own("Ask { a: 1 }"))),
+        between(0, 2, 2, step(2, 0, Some(0), Send, own("Ask { a: 1 }"))),
+        between(0, 2, 2, step(2, 0, None, Lose, Detail::Lost(Lost::Message(Cause::Cut)))),
+        between(0, 3, 2, step(2, 0, Some(0), Send, own("Ask { a: 1 }"))),
+        between(0, 1, 2, step(3, 2, Some(1), Deliver, own("Ask { a: 1 }"))),
+        between(1, 0, 3, step(3, 2, Some(1), Send, own("Yes(1)"))),
+        between(1, 0, 3, step(3, 2, None, Alter, Detail::Corrupted)),
+        between(0, 3, 2, step(4, 2, Some(3), Deliver, own("Ask { a: 1 }"))),
+        step(4, 2, Some(3), Lose, Detail::Lost(Lost::NodeDown)),
+        between(1, 0, 3, step(5, 3, Some(0), Deliver, own("Yes(2)"))),
+        step(5, 3, Some(0), Landmark, Detail::Announced(ProtocolEvent::Leader { term: 1 })),
+        between(0, 1, 5, step(5, 3, Some(0), Send, own("Bye"))),
     ]
 }
 
@@ -100,7 +94,7 @@ fn every_line_of_ndjson_is_an_object() {
     let parsed: Result<Vec<Value>, _> = lines.lines().map(serde_json::from_str).collect();
     let parsed = parsed.expect("JSON in every line");
     assert_eq!(parsed.len(), steps.len());
-    assert!(parsed.iter().zip(&steps).all(|(object, step)| object["what"] == step.what.as_str()));
+    assert!(parsed.iter().zip(&steps).all(|(object, step)| object["what"] == *step.text()));
     expect![[r#"{"at_ms":5.0,"cause":3,"event":5,"from":"n0","kind":"send","node":"n0","sent":5,"to":"n1","what":"Bye"}"#]]
         .assert_eq(lines.lines().last().expect("a line"));
 }
@@ -135,7 +129,7 @@ fn mermaid_draws_every_message_once() {
 #[test]
 fn mermaid_refuses_what_nobody_could_read() {
     let many: Vec<Step> = (1..=2_001)
-        .map(|event| between(0, 1, event, step(event, 0, Some(0), StepKind::Send, "Hi")))
+        .map(|event| between(0, 1, event, step(event, 0, Some(0), StepKind::Send, own("Hi"))))
         .collect();
     assert!(mermaid::mermaid(&whole(&many[..500])).is_ok());
     let refused = mermaid::mermaid(&whole(&many)).expect_err("too many");

@@ -5,12 +5,13 @@
 
 use std::collections::BTreeSet;
 
+use sim_core::detail::Detail;
 use sim_core::id::NodeId;
+use sim_core::id::{ClientId, OpId};
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind};
 
 use crate::base::lists::distinct;
-use crate::debug::event::{Event, is_operation, variant};
 use crate::debug::export::past::causal_past;
 
 /// The most operations that are looked up: a witness may tell a whole order of them.
@@ -27,8 +28,7 @@ pub(crate) fn named(steps: &[Step], witness: &str) -> BTreeSet<usize> {
         words.windows(2).filter(|pair| pair[1] == "s").filter_map(|pair| time(pair[0])).collect();
     let is_named = |step: &Step| match step.kind {
         StepKind::Request | StepKind::Indicate => {
-            let operation = Event::of(step).operation();
-            operation.is_some_and(|op| operations.contains(&op)) || times.contains(&step.at)
+            step.operation().is_some_and(|op| operations.contains(&op)) || times.contains(&step.at)
         }
         StepKind::Violation | StepKind::Fault => false,
         _ => times.contains(&step.at),
@@ -39,7 +39,7 @@ pub(crate) fn named(steps: &[Step], witness: &str) -> BTreeSet<usize> {
     let of_ends = |place: &usize, rest: &mut dyn Iterator<Item = &usize>| {
         let what = |place: usize| {
             let step = &steps[place];
-            Event::of(step).operation().unwrap_or_else(|| variant(&step.what))
+            step.operation().ok_or_else(|| variant(&step.text()).to_owned())
         };
         rest.filter(|other| what(**other) == what(*place)).nth(MOST_OF_ONE).is_none()
     };
@@ -61,6 +61,23 @@ pub(crate) fn is_found_afterwards(steps: &[Step], witness: &str, at: Time) -> bo
     !goes_on && !blames_node && !operations(witness).is_empty()
 }
 
+/// The name of the variant that a message or a timer begins with.
+pub(crate) fn variant(text: &str) -> &str {
+    text.split(|letter: char| !letter.is_alphanumeric()).next().unwrap_or_default()
+}
+
+/// The operation that a word names: `c2.62` is the 62nd of client 2.
+fn operation(word: &str) -> Option<OpId> {
+    let (client, sequence) = word.strip_prefix('c')?.split_once('.')?;
+    Some(OpId { client: ClientId(client.parse().ok()?), sequence: sequence.parse().ok()? })
+}
+
+/// The nodes that a witness names anywhere.
+pub(crate) fn nodes(witness: &str) -> BTreeSet<NodeId> {
+    let words = witness.split(|letter: char| !letter.is_alphanumeric());
+    words.filter(|word| word.starts_with('n')).filter_map(|word| word.parse().ok()).collect()
+}
+
 fn words(witness: &str) -> Vec<&str> {
     witness.split([' ', ',', ';', '(', ')', ':', '→', '|']).collect()
 }
@@ -71,8 +88,8 @@ fn blamed(witness: &str) -> impl Iterator<Item = NodeId> {
 }
 
 /// The operations of a witness that are looked up.
-pub(crate) fn operations(witness: &str) -> Vec<&str> {
-    let mut operations = distinct(words(witness).into_iter().filter(|word| is_operation(word)));
+pub(crate) fn operations(witness: &str) -> Vec<OpId> {
+    let mut operations = distinct(words(witness).into_iter().filter_map(operation));
     // The first is the one that does not fit, and the last are those just before it.
     while operations.len() > MOST_OPERATIONS {
         operations.remove(2);
@@ -104,7 +121,11 @@ pub(crate) fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
     }
     let found = steps.iter().position(|step| step.kind == StepKind::Violation);
     let end = found.unwrap_or(steps.len());
-    let used = found.map(|place| named(&steps[..end], &steps[place].what)).unwrap_or_default();
+    let witness = match found.map(|place| &steps[place].detail) {
+        Some(Detail::Violation { witness, .. }) => witness,
+        _ => "",
+    };
+    let used = named(&steps[..end], witness);
     let speaks = |place: &usize| {
         matches!(steps[*place].kind, StepKind::Send | StepKind::Deliver | StepKind::Lose)
     };
@@ -115,7 +136,6 @@ pub(crate) fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
         let last = used.last().copied().or(until.checked_sub(1));
         roots.extend(last.map(|last| (last, MESSAGES[1])));
         // An invariant is about the nodes that it names, of which one at most made the last step.
-        let witness = found.map_or("", |place| steps[place].what.as_str());
         for node in blamed(witness).take(MOST_OF_ONE) {
             let heard = steps[..until]
                 .iter()
@@ -125,8 +145,8 @@ pub(crate) fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
     }
     // A write is lost long after the answer that the witness names.
     if let Some(last) = until.checked_sub(1).filter(|last| Some(steps[*last].at) == seen)
-        && found
-            .is_some_and(|place| !is_found_afterwards(steps, &steps[place].what, steps[last].at))
+        && found.is_some()
+        && !is_found_afterwards(steps, witness, steps[last].at)
     {
         roots.push((last, MESSAGES[0]));
     }
@@ -141,7 +161,7 @@ pub(crate) fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
         places.take(MOST_BEFORE)
     };
     shown.extend(before(|step| step.kind == StepKind::Fault));
-    shown.extend(before(|step| matches!(Event::of(step), Event::Leader { .. })));
+    shown.extend(before(|step| step.term_led().is_some()));
     shown.extend(found);
     shown.retain(|place| *place < steps.len());
     shown
@@ -149,23 +169,17 @@ pub(crate) fn story(steps: &[Step], seen: Option<Time>) -> BTreeSet<usize> {
 
 #[cfg(test)]
 mod tests {
-    use sim_core::id::NodeId;
-
     use super::*;
-
-    fn step(nanos: u64, kind: StepKind, what: &str) -> Step {
-        let (at, node) = (Time::from_nanos(nanos), Some(NodeId(0)));
-        Step { at, event: nanos, cause: 0, node, kind, ends: None, value: 0, what: what.into() }
-    }
+    use crate::debug::sample::{indication, op, own, request, step};
 
     #[test]
     fn a_witness_leads_to_the_operations_and_the_times_that_it_names() {
         let steps = [
-            step(1_000_000_000, StepKind::Request, "c1.78 put k0"),
-            step(1_500_000_000, StepKind::Indicate, "c1.78 Answered(written)"),
-            step(1_600_000_000, StepKind::Indicate, "c1.7 Answered(written)"),
-            step(2_000_000_001, StepKind::Timer, "Election"),
-            step(2_100_000_000, StepKind::Timer, "Election"),
+            request(1_000_000_000, op(1, 78), "put k0"),
+            indication(1_500_000_000, Some(op(1, 78)), "written"),
+            indication(1_600_000_000, Some(op(1, 7)), "written"),
+            step(2_000_000_001, StepKind::Timer, own("Election")),
+            step(2_100_000_000, StepKind::Timer, own("Election")),
         ];
         let found = |witness: &str| named(&steps, witness).into_iter().collect::<Vec<_>>();
         assert_eq!(found("k0: c1.78 put k0 (asked at 0.9 s) fits in no order"), [0, 1]);

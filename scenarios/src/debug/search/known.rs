@@ -29,7 +29,7 @@ impl<'a> Search<'a> {
         found_in(&message).or_else(|| {
             let (_, trace) = shielded(|| point.simulation.trace(outcome.seed)).ok()?;
             let end = violation.map_or(outcome.ended, |it| it.at);
-            trace.steps.iter().filter(|step| step.at <= end).find_map(|step| found_in(&step.what))
+            trace.steps.iter().filter(|step| step.at <= end).find_map(|step| found_in(&step.text()))
         })
     }
 }

@@ -2,9 +2,9 @@
 
 use records::guard::shielded;
 use serde_json::{Value as Json, json};
+use sim_core::detail::{Cause, Detail, Lost};
 use sim_core::fault::FaultKind;
 use sim_core::time::{Duration, Time};
-use sim_core::trace::StepKind;
 
 use super::ddmin::minimise;
 use super::document::{below, with, without};
@@ -47,11 +47,14 @@ impl Shrinker<'_> {
         }
         let Ok((_, trace)) = shielded(|| point.simulation.trace(self.best.seed)) else { return };
         let mut drops = Vec::new();
-        for step in trace
-            .steps
-            .iter()
-            .filter(|step| step.kind == StepKind::Lose && step.what.ends_with("lost"))
-        {
+        for step in trace.steps.iter().filter(|step| {
+            matches!(
+                step.detail,
+                Detail::Lost(
+                    Lost::Message(Cause::Loss) | Lost::OfClient(.., Cause::Loss) | Lost::Segment(_)
+                )
+            )
+        }) {
             // `tolerated` keeps a run from being vacuous when a fix has moved the message.
             let mut drop = json!({
                 "kind": FaultKind::Loss.name(), "probability": "100%", "tolerated": true,

@@ -227,7 +227,7 @@ pub(crate) fn screen(
         let idle = if strike.changed == 0 { " (no effect)" } else { "" };
         vec![
             format!("  {} to {end}", spoken(strike.at.as_millis_f64())),
-            clipped(&point.names().shown(&strike.label), 44) + idle,
+            clipped(&point.names().shown(&strike.injected.to_string()), 44) + idle,
         ]
     });
     let mut lines = aligned(&faults.collect::<Vec<_>>());

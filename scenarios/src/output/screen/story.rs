@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
+use sim_core::detail::Detail;
 use sim_core::durability::NO_LOST_WRITE;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::{Step, StepKind};
@@ -14,7 +15,6 @@ use crate::base::numbers::spoken;
 use crate::base::terminal::wrapped;
 use crate::debug::account::Account;
 use crate::debug::course::longest_outage;
-use crate::debug::event::Event;
 use crate::debug::explanation::{self, Explanation, Record, describe};
 use crate::debug::export::message::{Fate, messages};
 use crate::debug::export::stall::Stall;
@@ -141,9 +141,10 @@ fn whole(steps: &[Step]) -> BTreeSet<usize> {
             places.remove(&send);
         }
     }
-    places.retain(|place| match Event::of(&steps[*place]) {
-        Event::Boot => steps[*place].event > 0,
-        event => event != Event::Gst && steps[*place].kind != StepKind::Violation,
+    places.retain(|place| match steps[*place].detail {
+        Detail::Boot => steps[*place].event > 0,
+        Detail::Gst | Detail::Violation { .. } => false,
+        _ => true,
     });
     places
 }
@@ -154,11 +155,11 @@ fn main_steps(outcome: &Outcome, steps: &[Step]) -> BTreeSet<usize> {
     let mut places = turning_points(steps);
     if let Some(breach) = breach {
         let end = steps.partition_point(|step| step.at <= breach.at);
-        let lost = (0..end).rev().filter(|place| Event::of(&steps[*place]) == Event::LostWrites);
+        let lost = (0..end).rev().filter(|place| steps[*place].loses_records());
         places.extend(lost.take(STEPS / 4));
         places.retain(|place| *place < end);
     }
-    places.retain(|place| Event::of(&steps[*place]) != Event::Gst);
+    places.retain(|place| steps[*place].detail != Detail::Gst);
     places
 }
 
@@ -167,25 +168,25 @@ fn turning_points(steps: &[Step]) -> BTreeSet<usize> {
     let (mut places, mut leaders, mut indications) = (BTreeSet::new(), Vec::new(), Vec::new());
     let mut is_first = true;
     for (place, step) in steps.iter().enumerate() {
-        match Event::of(step) {
-            _ if step.kind == StepKind::Fault => {
+        match step.kind {
+            StepKind::Fault => {
                 is_first = true;
                 places.insert(place);
             }
             // A restart that no step of a fault announces, as in churn.
-            Event::Boot
+            StepKind::Boot
                 if step.event > 0
                     && places.last().is_none_or(|last| steps[*last].event != step.event) =>
             {
                 places.insert(place);
             }
-            Event::Leader { .. } => {
+            _ if step.term_led().is_some() => {
                 leaders.push(place);
                 if std::mem::take(&mut is_first) {
                     places.insert(place);
                 }
             }
-            Event::Indication { .. } => indications.push(place),
+            StepKind::Indicate => indications.push(place),
             _ => {}
         }
     }
@@ -204,11 +205,11 @@ fn outcome_lines(point: &Point, outcome: &Outcome, explained: &Explained) -> Vec
     for (places, _) in grouped(all.iter().map(|(place, it)| (*place, discriminant(it)))) {
         let shown = &places[..places.len().min(INCIDENTS)];
         for &place in shown {
-            add((steps[place].at.as_nanos(), place), incident_text(all[&place], place, steps));
+            add((steps[place].at.as_nanos(), place), incident_text(&all[&place], place, steps));
         }
         if let [next, ..] = places[shown.len()..] {
             let more =
-                format!("and {} more {}", places.len() - shown.len(), plural_name(all[&next]));
+                format!("and {} more {}", places.len() - shown.len(), plural_name(&all[&next]));
             add((steps[next].at.as_nanos(), next), more);
         }
     }
@@ -232,11 +233,13 @@ fn outcome_lines(point: &Point, outcome: &Outcome, explained: &Explained) -> Vec
     lines
 }
 
-fn incident_text(incident: Incident<'_>, place: usize, steps: &[Step]) -> String {
+fn incident_text(incident: &Incident, place: usize, steps: &[Step]) -> String {
     let step = &steps[place];
     let name = |step: &Step| step.node.map(|node| node.to_string()).unwrap_or_default();
-    let write =
-        |step: &Step| format!("{} at {}", Event::of(step).operation().unwrap_or("?"), name(step));
+    let write = |step: &Step| match step.operation() {
+        Some(op) => format!("{op} at {}", name(step)),
+        None => format!("? at {}", name(step)),
+    };
     let node = name(step);
     match incident {
         Incident::Eviction { member, has_crashed: true } => format!("{node} evicts {member}"),
@@ -245,20 +248,20 @@ fn incident_text(incident: Incident<'_>, place: usize, steps: &[Step]) -> String
         }
         Incident::Readmission { member } => format!("all nodes have readmitted {member}"),
         Incident::DiscardedWrite { winner } => {
-            let (loser, winner) = (write(step), write(&steps[winner]));
+            let (loser, winner) = (write(step), write(&steps[*winner]));
             format!("write {loser} is overwritten by the concurrent {winner}")
         }
         Incident::Last { count: 1, verb, value } => format!("only {node} {verb}s {value}"),
         Incident::Last { count, verb, value } => {
             format!("{node} is the last of {count} nodes to {verb} {value}")
         }
-        Incident::Attack => format!("attack succeeds: {node} reports {}", step.what),
-        Incident::LeaseExpired { job } => format!("the lease for job {job} expires"),
-        Incident::Fenced { job } => format!("a result of job {job} is refused: its token is old"),
+        Incident::Attack => format!("attack succeeds: {node} reports {}", step.detail),
+        Incident::LeaseExpired { job } => format!("the lease for job {job:?} expires"),
+        Incident::Fenced { job } => format!("a result of job {job:?} is refused: its token is old"),
     }
 }
 
-const fn plural_name(incident: Incident<'_>) -> &'static str {
+const fn plural_name(incident: &Incident) -> &'static str {
     match incident {
         Incident::Eviction { .. } => "evictions",
         Incident::Readmission { .. } => "readmissions",

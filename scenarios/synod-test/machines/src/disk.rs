@@ -22,6 +22,7 @@ use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 
 use sim_core::digest::Digest;
+use sim_core::machine::DiskLoss;
 use sim_core::message::{DiskMark, Record, Stored};
 use sim_core::rng::Draw;
 use sim_core::time::Time;
@@ -188,14 +189,14 @@ impl Disk {
         }
     }
 
-    /// Takes over what a power failure has left of an earlier disk, and returns the losses in words.
+    /// Takes over what a power failure has left of an earlier disk, and returns the losses.
     pub(crate) fn recover(
         &mut self,
         earlier: Self,
         stored: &[Stored<Receipt>],
         written: DiskMark,
         seed: u64,
-    ) -> Vec<String> {
+    ) -> Vec<DiskLoss> {
         let mut confirmed = BTreeSet::new();
         for receipt in stored {
             if let Stored::Intact(Receipt::Change(boot, place)) = *receipt

@@ -6,10 +6,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
+use sim_core::machine::{Act, FileCall};
 use sim_core::message::DiskMark;
 
 use crate::disk::{ALL_BYTES, Change, DIRECTORY, Inode, MOST_KEPT, is_in_memory, shown, size};
-use crate::logs::{READS, WRITES, quoted, tell};
+use crate::logs::{quoted, tell};
 use crate::machine::Machine;
 use crate::supervisor::Injected;
 
@@ -49,20 +50,15 @@ impl Machine {
         Err(ErrorKind::StorageFull.into())
     }
 
-    fn no_room(&self, verb: &str, path: &Path) -> io::Error {
+    fn no_room(&self, verb: &'static str, path: &Path) -> io::Error {
         self.inject(Injected::DiskFull);
-        tell(|| format!("cannot {verb} {}: the disk is full (ENOSPC)", shown(path)));
+        tell(|| Act::File(shown(path), FileCall::DiskFull(verb)));
         ErrorKind::StorageFull.into()
     }
 
     pub(crate) fn failed_sync(&self, path: &Path, is_file: bool) -> io::Error {
         self.inject(Injected::DiskFail);
-        let loss = if is_file {
-            "; its dirty pages are dropped, and no later sync writes them"
-        } else {
-            ""
-        };
-        tell(|| format!("cannot sync {} (EIO){loss}", shown(path)));
+        tell(|| Act::File(shown(path), FileCall::CannotSync { drops_pages: is_file }));
         io::Error::other("Input/output error")
     }
 }
@@ -86,7 +82,7 @@ impl OpenFile {
         if (!bytes.is_empty() || start == 0)
             && !["/etc", "/proc"].iter().any(|it| self.path.starts_with(it))
         {
-            tell(|| format!("{READS} {} {} at {start}", shown(&self.path), quoted(&bytes)));
+            tell(|| Act::File(shown(&self.path), FileCall::Read(quoted(&bytes), start)));
         }
         bytes
     }
@@ -108,17 +104,22 @@ impl OpenFile {
         }
 
         self.machine.lock().disk.change(Change::Write(self.inode, start, bytes[..count].into()));
-        tell(|| format!("{WRITES} {} {} at {start}", shown(&self.path), quoted(&bytes[..count])));
+        tell(|| Act::File(shown(&self.path), FileCall::Write(quoted(&bytes[..count]), start)));
         if count < bytes.len() {
             self.machine.inject(Injected::DiskFull);
-            tell(|| format!("has written only {count} of {} bytes: the disk is full", bytes.len()));
+            tell(|| {
+                Act::Other(format!(
+                    "has written only {count} of {} bytes: the disk is full",
+                    bytes.len()
+                ))
+            });
         }
         Ok(count)
     }
 
     pub(crate) fn resize(&self, length: u64) -> io::Result<()> {
         self.machine.lock().disk.change(Change::Resize(self.inode, size(length)?));
-        tell(|| format!("sets the length of {} to {length}", shown(&self.path)));
+        tell(|| Act::File(shown(&self.path), FileCall::SetLength(length)));
         Ok(())
     }
 
@@ -152,6 +153,6 @@ impl OpenFile {
     }
 
     pub(crate) fn end_sync(&self) {
-        tell(|| format!("has synced {}", shown(&self.path)));
+        tell(|| Act::File(shown(&self.path), FileCall::Sync));
     }
 }

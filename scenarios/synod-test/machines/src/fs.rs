@@ -12,10 +12,12 @@ use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncSeek, AsyncWrite, ReadBuf};
 
+use crate::disk::shown;
 use crate::disk::{Change, DIRECTORY};
 use crate::file::OpenFile;
 use crate::logs::tell;
 use crate::machine::Machine;
+use sim_core::machine::{Act, FileCall};
 
 /// The one name of a path. The working directory is the root.
 fn normal(path: impl AsRef<Path>) -> PathBuf {
@@ -283,7 +285,7 @@ pub async fn write(path: impl AsRef<Path>, contents: impl AsRef<[u8]>) -> io::Re
 pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<()> {
     let (from, to) = (normal(from), normal(to));
     Machine::current().lock().disk.rename(&from, Some(&to))?;
-    tell(|| format!("renames /{} to /{}", from.display(), to.display()));
+    tell(|| Act::File(shown(&from), FileCall::Rename(shown(&to))));
     Ok(())
 }
 
@@ -291,7 +293,7 @@ pub async fn rename(from: impl AsRef<Path>, to: impl AsRef<Path>) -> io::Result<
 pub async fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
     let path = normal(path);
     Machine::current().lock().disk.rename(&path, None)?;
-    tell(|| format!("removes /{}", path.display()));
+    tell(|| Act::File(shown(&path), FileCall::Remove));
     Ok(())
 }
 

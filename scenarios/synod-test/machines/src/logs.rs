@@ -6,11 +6,12 @@ mod events;
 use std::cell::OnceCell;
 use std::sync::atomic::Ordering::Relaxed;
 
+use sim_core::machine::{Act, Line};
+
 #[cfg(feature = "closures")]
 pub use self::events::subscribe;
 use crate::job::JOB_HOST;
 use crate::machine::{Machine, Output};
-pub(crate) use sim_core::machine::words::{LOSES, READS, WRITES};
 
 // Names the process of this thread, unless that is the first of its node. A process can change its name at any time.
 thread_local!(static ACTOR: OnceCell<Box<dyn Fn() -> String>> = const { OnceCell::new() });
@@ -19,12 +20,12 @@ pub(crate) fn set_actor(name: impl Fn() -> String + 'static) {
     ACTOR.with(|actor| _ = actor.set(Box::new(name)));
 }
 
-/// What follows each line of this thread, if it is not of the first process. A story moves the name to the front.
-pub(crate) fn actor() -> String {
+/// The name of this thread's process, if lines are wanted and it is not the first of its node.
+pub(crate) fn actor() -> Option<String> {
     let name = |actor: &OnceCell<Box<dyn Fn() -> String>>| {
-        Some(format!("\tin process {}", actor.get().filter(|_| listening().is_some())?()))
+        Some(actor.get().filter(|_| listening().is_some())?())
     };
-    ACTOR.try_with(name).ok().flatten().unwrap_or_default()
+    ACTOR.try_with(name).ok().flatten()
 }
 
 /// The pages of a database would fill a story.
@@ -49,12 +50,12 @@ fn listening() -> Option<Machine> {
 }
 
 /// Adds a line of the current node, if those are wanted.
-pub fn tell(line: impl FnOnce() -> String) {
+pub fn tell(act: impl FnOnce() -> Act) {
     // The story of a job is told in its requests, and not in its bytes and files.
     let is_told =
         |machine: &Machine| machine.system().job().is_none() || machine.label() != JOB_HOST;
     if let Some(machine) = listening().filter(is_told) {
-        let line = line() + &actor();
+        let line = Line { act: act(), process: actor() };
         machine.lock().outputs.push(Output::Log(line));
     }
 }

@@ -10,8 +10,9 @@ use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
+use sim_core::detail::Detail;
 use sim_core::id::NodeId;
-use sim_core::machine::words::SEGMENT;
+use sim_core::machine::{Line, Segment as Shown};
 use sim_core::message::Message;
 use sim_core::rng::{Draw, Stream, Streams};
 use sim_core::time::{Duration, Time};
@@ -49,11 +50,7 @@ impl fmt::Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Message(value) => value.fmt(f),
-            // The requests of a job have its keys, which no trace may store.
-            Self::Segment(segment) if segment.payload() > 0 && System::has_job() => {
-                write!(f, "{SEGMENT} of {} bytes", segment.payload())
-            }
-            Self::Segment(segment) => segment.fmt(f),
+            Self::Segment(_) => write!(f, "{}", self.traced()),
             Self::Datagram(datagram) => datagram.fmt(f),
             Self::Unreachable([_, port]) => write!(f, "ICMP: nothing has UDP port {port}"),
             Self::Wake => f.write_str("a wake-up through shared memory"),
@@ -79,6 +76,17 @@ impl Packet {
 }
 
 impl Message for Packet {
+    fn traced(&self) -> Detail {
+        match self {
+            // The requests of a job have its keys, which no trace may store.
+            Self::Segment(segment) if segment.payload() > 0 && System::has_job() => {
+                Detail::Segment(Shown::Other(format!("of {} bytes", segment.payload())))
+            }
+            Self::Segment(segment) => Detail::Segment(segment.shown()),
+            other => Detail::Own(format!("{other:?}")),
+        }
+    }
+
     fn bytes(&self) -> u32 {
         64 + match self {
             Self::Segment(segment) => segment.payload(),
@@ -91,7 +99,7 @@ impl Message for Packet {
 pub(crate) enum Output {
     Send(NodeId, Packet),
     Note(Note),
-    Log(String),
+    Log(Line),
     /// The oldest operation of a client has ended.
     Ended(Result<(), String>),
     /// The first client has looked for writes at this node, and says of each whether it is there.

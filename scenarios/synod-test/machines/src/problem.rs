@@ -7,10 +7,11 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use sim_core::checker::{End, Property};
+use sim_core::detail::Detail;
 use sim_core::gauge::{Gauge, Measure, Metric, Reading};
 use sim_core::history::Entry;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
-use sim_core::machine::words::{CALM, ENDED, PRINTS};
+use sim_core::machine::{self, Act};
 use sim_core::meaning::{self, About, Described, meanings, metrics};
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise};
 use sim_core::progress::Probe;
@@ -176,22 +177,36 @@ impl Note {
     }
 }
 
+impl Note {
+    /// Its line in a story.
+    fn line(&self) -> machine::Line {
+        let act = match self {
+            Self::Record(value) if let Some(line) = value.get::<Line>() => {
+                let (act, process) = (Act::Prints(line.text.clone()), line.actor.0.clone());
+                return machine::Line { act, process };
+            }
+            Self::Ended | Self::Failed => Act::StopsWaiting,
+            Self::Owes(..) | Self::Fulfils(..) | Self::Judged(..) => Act::ReportsDuty,
+            Self::Record(value) => Act::Other(format!("records {value:?}")),
+            Self::Call(operation) => Act::Other(format!("calls {operation:?}")),
+            Self::Return(operation, result) => {
+                Act::Other(format!("{operation:?} returns {result:?}"))
+            }
+            Self::NoEffect(operation) => {
+                Act::Other(format!("{operation:?} fails without an effect"))
+            }
+            Self::Failure(text) => {
+                Act::Other(format!("fails: {}", text.lines().next().unwrap_or_default()))
+            }
+            Self::Operation(words, _) | Self::Assertion(words) => Act::Other(words.clone()),
+        };
+        act.into()
+    }
+}
+
 impl Debug for Note {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Record(value) if let Some(line) = value.get::<Line>() => {
-                write!(f, "{PRINTS} {}{}", line.text, line.actor.0)
-            }
-            Self::Record(value) => write!(f, "records {value:?}"),
-            Self::Call(operation) => write!(f, "calls {operation:?}"),
-            Self::Return(operation, result) => write!(f, "{operation:?} returns {result:?}"),
-            Self::NoEffect(operation) => write!(f, "{operation:?} fails without an effect"),
-            Self::Failure(text) => write!(f, "fails: {}", text.lines().next().unwrap_or_default()),
-            Self::Ended | Self::Failed => f.write_str(ENDED),
-            Self::Operation(words, _) => f.write_str(words),
-            Self::Assertion(witness) => f.write_str(witness),
-            Self::Owes(..) | Self::Fulfils(..) | Self::Judged(..) => f.write_str(CALM),
-        }
+        write!(f, "{}", self.line())
     }
 }
 
@@ -263,6 +278,10 @@ impl Problem for Tested {
             value: Some(asked.seed.into()),
             ..GivenOperation::default()
         }
+    }
+
+    fn traced(answers: Option<OpId>, note: &Note) -> Detail {
+        Detail::Noted(answers, note.line())
     }
 
     fn answer(note: &Note) -> Answer {

@@ -146,7 +146,7 @@ pub struct Line {
     pub node: usize,
     /// The text, without its line break and without the codes for colours.
     pub text: String,
-    pub(crate) actor: Uncompared<String>,
+    pub(crate) actor: Uncompared<Option<String>>,
 }
 
 impl fmt::Debug for Line {

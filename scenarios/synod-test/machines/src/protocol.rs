@@ -15,7 +15,7 @@ use sim_core::coverage::{CoverageMark, MarkCondition};
 use sim_core::digest::Digest;
 use sim_core::id::{Cluster, NodeId, OpId};
 use sim_core::machine::MachineEvent;
-use sim_core::machine::words::{LOSES, RESETS};
+use sim_core::machine::{Act, DiskLoss};
 use sim_core::problem::Promise;
 use sim_core::protocol::{
     Assumptions, ConfigError, Context, Contract, Description, DiskMark, Protocol, Stored, Traits,
@@ -172,7 +172,7 @@ impl Hosted {
             match output {
                 Output::Send(to, packet) => self.send(to, packet, ctx),
                 Output::Note(note) => self.indicate(note, ctx),
-                Output::Log(line) => ctx.log(line),
+                Output::Log(line) => ctx.tell(line),
                 Output::Ended(result) => self.end_operation(result, ctx),
                 Output::Answer(line) => self.take_answer(&line, ctx),
                 Output::Panic(line) => self.note_panic(&line, ctx),
@@ -186,7 +186,7 @@ impl Hosted {
         let next = state.tcp.flush(|to, segment| self.send(to, Packet::Segment(segment), ctx));
         let is_told = machine.system().job().is_none();
         for (peer, reason) in state.tcp.reset_peers.drain(..).filter(|_| is_told) {
-            ctx.log(format!("{RESETS} {}: {reason}", self.machine.system().label(peer)));
+            ctx.tell(Act::Resets(self.machine.system().label(peer), reason.to_string()));
         }
         next
     }
@@ -376,12 +376,12 @@ impl Protocol for Hosted {
             let seed = Digest::of(&(seed, id));
             let losses = machine.lock().disk.recover(earlier, stored, ctx.written(), seed);
             if losses.is_empty() {
-                ctx.log(format!("{LOSES} nothing from its disk"));
+                ctx.tell(Act::Loses(DiskLoss::Nothing));
             } else {
                 machine.system().run().lossy_rules = Some(rules);
             }
             for loss in losses {
-                ctx.log(loss);
+                ctx.tell(Act::Loses(loss));
             }
         } else if let Some(prepared) = machine.system().prepared.get(&id) {
             machine.lock().disk.restore(&prepared.disk);

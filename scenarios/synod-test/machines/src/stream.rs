@@ -3,10 +3,11 @@
 use std::io;
 use std::task::{Context, Poll, ready};
 
-use crate::logs::{READS, WRITES, tell};
+use crate::logs::tell;
 use crate::machine::Machine;
 use crate::supervisor::Injected;
 use crate::tcp::{Connection, Link};
+use sim_core::machine::Act;
 
 /// A story quotes so many first bytes of a read.
 const MOST_QUOTED_BYTES: usize = 1000;
@@ -29,7 +30,7 @@ impl Stream<'_> {
             let is_refused = error.kind() == io::ErrorKind::ConnectionRefused;
             let port =
                 || if is_refused { format!(" (port {})", self.1.peer_port) } else { String::new() };
-            tell(|| format!("cannot {verb} {}: {error}{}", self.peer(), port()));
+            tell(|| Act::Other(format!("cannot {verb} {}: {error}{}", self.peer(), port())));
         }
         result
     }
@@ -53,7 +54,7 @@ impl Stream<'_> {
             self.0.inject(Injected::LostPeer);
         }
         if !peeks && most > 0 {
-            tell(|| format!("{READS} {} {}", self.peer(), self.describe(&bytes)));
+            tell(|| Act::Receives(self.peer(), self.describe(&bytes)));
         }
         Poll::Ready(Ok(bytes))
     }
@@ -75,12 +76,7 @@ impl Stream<'_> {
     /// Tells of a write that returns less than it was given.
     pub(crate) fn note_write(&self, count: usize, wanted: usize) {
         if count < wanted {
-            tell(|| {
-                format!(
-                    "{WRITES} {} only {count} of {wanted} bytes: the send buffer is full",
-                    self.peer()
-                )
-            });
+            tell(|| Act::SendsPart(self.peer(), [count, wanted]));
         }
     }
 

@@ -32,7 +32,7 @@ fn a_run_without_faults_passes_and_keeps_its_leader() {
         }
         let (outcome, trace) = simulation.trace(case.seed);
         for step in &trace.steps {
-            if step.kind == StepKind::Landmark && step.what.starts_with("ViewChanged") {
+            if step.kind == StepKind::Landmark && step.text().starts_with("ViewChanged") {
                 return Err(format!("a view change at {:?}\n{text}", step.at));
             }
         }
@@ -46,7 +46,7 @@ fn a_replaced_leader_shows_in_the_trace() {
     let text = "protocol = \"tendermint\"\nrate = \"5/s\"\nfault = [{ kind = \"crash\", target = \"n1\" }]";
     let (_, trace) = load(text).simulation.trace(0);
     let mut landmarks = trace.steps.iter().filter(|step| step.kind == StepKind::Landmark);
-    assert!(landmarks.any(|step| step.what.starts_with("ViewChanged")));
+    assert!(landmarks.any(|step| step.text().starts_with("ViewChanged")));
 }
 
 #[test]

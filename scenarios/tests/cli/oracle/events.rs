@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sim_core::id::NodeId;
 use sim_core::outcome::Outcome;
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::Time;
-use sim_core::trace::{EventKind, Link, Step, StepKind, StepSink};
+use sim_core::trace::{self, Ends, EventKind, Link, StepKind, StepSink};
 
 /// The constant delay of all links. The arrival of an answer at a remote client has no step, and follows from it.
 pub(super) const LATENCY_MS: u64 = 2;
@@ -47,6 +48,17 @@ pub(super) struct Run {
     pub(super) operations: BTreeMap<String, Operation>,
 }
 
+/// A step with its text. The oracle reads only what a user sees in a trace.
+pub(super) struct Step {
+    pub(super) at: Time,
+    pub(super) event: u64,
+    pub(super) cause: u64,
+    pub(super) node: Option<NodeId>,
+    pub(super) kind: StepKind,
+    pub(super) ends: Option<Ends>,
+    pub(super) what: String,
+}
+
 #[derive(Default)]
 struct Recorder {
     nodes: u32,
@@ -55,11 +67,14 @@ struct Recorder {
 }
 
 impl StepSink for Recorder {
-    fn reads(&mut self, step: &Step) -> bool {
+    fn reads(&mut self, step: &trace::Step) -> bool {
         matches!(step.kind, StepKind::Request | StepKind::Indicate)
     }
 
-    fn step(&mut self, step: Step) {
+    fn step(&mut self, step: trace::Step) {
+        let trace::Step { at, event, cause, node: at_node, kind, ends, .. } = step;
+        let step =
+            Step { at, event, cause, node: at_node, kind, ends, what: step.detail.to_string() };
         let is_needed = match step.kind {
             StepKind::Timer | StepKind::Durable => false,
             StepKind::Deliver => node(&step) >= self.nodes,

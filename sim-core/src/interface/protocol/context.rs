@@ -7,6 +7,7 @@ use super::Load;
 use super::{Indication, Protocol};
 use crate::interface::erased::{Action, Call, Common};
 use crate::interface::groups::Groups;
+use crate::interface::machine::{Act, Line};
 use crate::interface::message::{DiskMark, Message as _};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::stores::{MessageStore, RecordStore, Store, TimerNames};
@@ -22,7 +23,7 @@ pub(crate) struct Stores<P: Protocol> {
     pub(crate) messages: MessageStore<P::Message>,
     pub(crate) timers: TimerNames<P::Timer>,
     pub(crate) records: RecordStore<P::Record>,
-    pub(crate) logs: Store<String>,
+    pub(crate) logs: Store<Line>,
 }
 
 impl<P: Protocol> Stores<P> {
@@ -369,7 +370,12 @@ impl<P: Protocol> Context<'_, P> {
 
     /// Adds a line to the trace of the run. Its words may differ between two runs of one seed.
     pub fn log(&mut self, line: String) {
-        let slot = self.stores.logs.put(line);
+        self.tell(Act::Other(line));
+    }
+
+    /// Adds a line whose meaning the story of a machine knows.
+    pub fn tell(&mut self, line: impl Into<Line>) {
+        let slot = self.stores.logs.put(line.into());
         self.push(Action::Log(slot));
     }
 

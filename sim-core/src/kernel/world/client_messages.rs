@@ -9,6 +9,7 @@ use super::link_faults::{self, Parcel};
 use super::{World, instance_of};
 use crate::interface::problem::Answer;
 use crate::kernel::network::{Dropped, PacketInfo};
+use crate::results::detail::{Cause, ClientMessageKind, Detail, Lost};
 use crate::results::trace::StepKind;
 use crate::values::id::{InstanceId, NodeId, OpId};
 use crate::values::time::Duration;
@@ -136,7 +137,7 @@ impl World<'_> {
             let fate = self.network.fate(from, to, self.now);
             let Some(delay) = fate.delay else {
                 self.ledger.counts.lost += 1;
-                return self.drop_client_message(message, "lost");
+                return self.drop_client_message(message, Cause::Loss);
             };
             if let Some(copy) = fate.copy {
                 let letter = self.copy_client_message(message);
@@ -171,11 +172,11 @@ impl World<'_> {
         let counts = &mut self.ledger.counts;
         if let Some(why) = delivery.dropped {
             let (count, why) = match why {
-                Dropped::Lost => (&mut counts.lost, "lost"),
-                Dropped::Overflowed => (&mut counts.overflowed, "dropped: link queue full"),
+                Dropped::Lost => (&mut counts.lost, Cause::Loss),
+                Dropped::Overflowed => (&mut counts.overflowed, Cause::Overflow),
                 Dropped::Damaged => {
                     counts.corrupted += 1;
-                    (&mut counts.rejected, "dropped: wrong checksum")
+                    (&mut counts.rejected, Cause::Checksum)
                 }
             };
             *count += 1;
@@ -185,7 +186,7 @@ impl World<'_> {
             // Nobody knows what a damaged request would ask for.
             counts.corrupted += 1;
             counts.rejected += 1;
-            return self.drop_client_message(message, "dropped: corrupted");
+            return self.drop_client_message(message, Cause::Unreadable);
         }
         counts.delayed += u64::from(delivery.delayed);
         counts.reordered += u64::from(delivery.reordered);
@@ -224,23 +225,23 @@ impl World<'_> {
     }
 
     /// Drops a request or an answer.
-    pub(super) fn drop_client_message(&mut self, message: ClientMessage, why: &str) {
-        let (what, op) = match message.content {
-            Content::Request(op) => ("request", op),
-            Content::Refusal(op) => ("refusal", op),
+    pub(super) fn drop_client_message(&mut self, message: ClientMessage, why: Cause) {
+        let (kind, op) = match message.content {
+            Content::Request(op) => (ClientMessageKind::Request, op),
+            Content::Refusal(op) => (ClientMessageKind::Refusal, op),
             Content::Answer { op, slot, .. } => {
                 self.protocol.application().discard(slot);
-                ("answer", op)
+                (ClientMessageKind::Answer, op)
             }
         };
         let ClientMessage { from, to, .. } = message;
-        self.step(StepKind::Lose, None, || format!("{what} {op}, {from} → {to}: {why}"));
+        self.step(StepKind::Lose, None, || Detail::Lost(Lost::OfClient(kind, op, [from, to], why)));
     }
 
     fn cut_off_client(&mut self, strike: usize, message: ClientMessage) {
         self.ledger.counts.cut += 1;
         self.nemesis.active_faults[strike].record.changed += 1;
-        self.drop_client_message(message, "cut");
+        self.drop_client_message(message, Cause::Cut);
     }
 
     /// A request reaches its node, or an answer its client.

@@ -4,6 +4,7 @@ use super::{World, instance_of};
 use crate::interface::erased::Input;
 use crate::interface::quorum_group::{QuorumGroup, Shortfall};
 use crate::interface::voters::{VoterChange, Voters};
+use crate::results::detail::Detail;
 use crate::results::trace::StepKind;
 use crate::values::id::{NodeId, NodeSet};
 use crate::values::rng::Random as _;
@@ -85,9 +86,9 @@ impl World<'_> {
             if are_processes { before.is_some() != leader.is_some() } else { before != leader };
         if is_changed {
             self.step(StepKind::Fault, None, || match leader {
-                Some(_) if are_processes => "the voters have a quorum again".to_owned(),
-                Some(node) => format!("the voters elect the one beside {node}"),
-                None => "the voters have no quorum".to_owned(),
+                Some(_) if are_processes => Detail::Quorum(true),
+                Some(node) => Detail::Elected(node),
+                None => Detail::Quorum(false),
             });
         }
         if are_processes {

@@ -7,6 +7,7 @@ use crate::environment::target::{Target, Targets};
 use crate::interface::erased::{MessageId, Seen};
 use crate::kernel::nemesis::{DrawId, FaultOccurrence, Nemesis};
 use crate::kernel::node::Node;
+use crate::results::detail::{Detail, Lost};
 use crate::results::trace::StepKind;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 
@@ -160,11 +161,11 @@ impl World<'_> {
         let messages = self.protocol.messages();
         if self.attacks.tamper(&view, from, to, message, messages, &mut sent) {
             self.count_lie(from);
-            let (kind, what) = match sent.len() {
-                0 => (StepKind::Lose, "withheld"),
-                _ => (StepKind::Alter, "lies"),
+            let (kind, detail) = match sent.len() {
+                0 => (StepKind::Lose, Detail::Lost(Lost::Withheld)),
+                _ => (StepKind::Alter, Detail::Lie),
             };
-            self.tell(kind, Some(instance), self.leaving(from, to), what);
+            self.tell(kind, Some(instance), self.leaving(from, to), || detail);
         }
         for Sent { from, message, after } in sent.drain(..) {
             let bytes = self.protocol.messages().bytes(message);

@@ -3,6 +3,7 @@
 use super::World;
 use crate::environment::fault::Shape;
 use crate::kernel::network::{Cut, Parts};
+use crate::results::injected::Injected;
 use crate::values::id::{NodeId, NodeSet, OpId};
 use crate::values::time::Time;
 
@@ -32,8 +33,7 @@ impl World<'_> {
         };
         let sets: Vec<NodeSet> =
             (0..count).map(members).filter(|set: &NodeSet| !set.is_empty()).collect();
-        let sides: Vec<_> = sets.iter().map(|set| format!("{set:?}")).collect();
-        self.label(active, format!("partition {}", sides.join(" | ")));
+        self.resolved(active, Injected::Partition(sets.clone()));
         if let Some(leader) = self.ledger.leader()
             && sets.iter().any(|set| set.contains(leader) && !self.can_lead(set))
         {
@@ -45,9 +45,7 @@ impl World<'_> {
     pub(super) fn reshape(&mut self, active: usize, shape: Shape, places: &[NodeId]) {
         self.write_reshape(active, shape, places);
         let reach = shape.reach(places);
-        let peers = |(node, set)| format!("{}: {set:?}", NodeId(node));
-        let sides: Vec<_> = (0..).zip(&reach).map(peers).collect();
-        self.label(active, format!("{} {}", shape.name(), sides.join(" ")));
+        self.resolved(active, Injected::Reach { shape, reach: reach.clone() });
         let (Shape::ConstrainedElection, [leader, centre, ..], true) =
             (shape, places, self.facts.is_service)
         else {
@@ -85,7 +83,7 @@ impl World<'_> {
     }
 
     pub(super) fn one_way(&mut self, active: usize, from: NodeSet, to: NodeSet) {
-        self.label(active, format!("one-way {from:?} ↛ {to:?}"));
+        self.resolved(active, Injected::OneWay { from: from.clone(), to: to.clone() });
         let cluster = self.setup.cluster();
         if let Some(leader) = self.ledger.leader()
             && from.contains(leader)

@@ -13,7 +13,9 @@ use crate::checking::checker::{Class, End};
 use crate::environment::fault::Loss;
 use crate::interface::erased::{Subject, TimerId};
 use crate::kernel::node::Output;
+use crate::results::detail::Detail;
 use crate::results::exploration::{Bounds, Position};
+use crate::results::injected::{Effect, Injected};
 use crate::results::trace::{Ends, EventKind, StepKind};
 use crate::values::digest::Digest;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
@@ -223,7 +225,9 @@ impl World<'_> {
             Next::Crash(node) => {
                 self.count(|used| &mut used.crashes);
                 self.next_event(EventKind::Strike, Some(node));
-                self.step(StepKind::Fault, None, || format!("crash {node}"));
+                self.step(StepKind::Fault, None, || {
+                    Detail::Fault(Injected::on("crash", Effect::Down, NodeSet::from_iter([node])))
+                });
                 self.take_down(&NodeSet::from_iter([node]), Loss::Nothing, None);
             }
             Next::Restart(node) => {
@@ -406,7 +410,7 @@ impl World<'_> {
                 format!(
                     "{}: {}",
                     own(instance),
-                    self.protocol.describe(Subject::Timer(timer), true).0
+                    self.protocol.describe(Subject::Timer(timer), true).0.to_string()
                 )
             }
             Next::Retry(place) => {

@@ -11,6 +11,8 @@ use crate::interface::message::Kinds;
 use crate::kernel::nemesis::{ClusterState, DrawId, FaultOccurrence, Nemesis};
 use crate::kernel::network::LinkRule;
 use crate::kernel::node::DelayedCrash;
+use crate::results::detail::Detail;
+use crate::results::injected::{Effect, Injected};
 use crate::results::trace::StepKind;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 use crate::values::rng::Random as _;
@@ -59,7 +61,7 @@ impl World<'_> {
         self.setup.budget.unwrap_or(survived).saturating_add(self.setup.excess)
     }
 
-    /// Whom a strike on these targets takes, within the budget; the label says who was spared.
+    /// Whom a strike on these targets takes, within the budget; its record says who was spared.
     pub(super) fn victims(
         &mut self,
         active: usize,
@@ -67,7 +69,7 @@ impl World<'_> {
         target: &Targets,
     ) -> NodeSet {
         let spec = self.nemesis.spec(strike);
-        let (verb, fault) = (spec.fault.name(), &spec.fault);
+        let (name, effect, fault) = (spec.fault.name(), Effect::of(&spec.fault), &spec.fault);
         let budget = self.budget(spec);
         // A node without its data counts like a liar, for good.
         let betrays = takes_data(fault) || matches!(fault, Fault::Corrupt { .. });
@@ -89,11 +91,8 @@ impl World<'_> {
         let able = |node: &NodeId| view.up.contains(*node) && !view.corrupt.contains(*node);
         let spared = chosen.iter().filter(able);
         let spared: NodeSet = spared.filter(|node| !victims.contains(*node)).collect();
-        let mut label = format!("{verb} {victims:?}");
-        if !spared.is_empty() {
-            label = format!("{label} (budget {budget} spares {spared:?})");
-        }
-        self.label(active, label);
+        let spared = (!spared.is_empty()).then_some((budget, spared));
+        self.resolved(active, Injected::OnNodes { name, effect, nodes: victims.clone(), spared });
         victims
     }
 
@@ -135,9 +134,9 @@ impl World<'_> {
             (self.events_allowed, self.next_check) = (0, 0);
         }
         self.apply(active, strike, &spec.fault);
-        let label = self.nemesis.active_faults[active].record.label.clone();
+        let injected = self.nemesis.active_faults[active].record.injected.clone();
         self.note(InstanceId(0), 7, active as u64 & 0xffff);
-        self.step(StepKind::Fault, None, || label);
+        self.step(StepKind::Fault, None, || Detail::Fault(injected));
         // After the step, so that a trace has the signal before the exit.
         if spec.fault.exit() == Exit::Stop && !self.facts.is_machine {
             self.stop_within_grace(active);
@@ -213,14 +212,10 @@ impl World<'_> {
                 for nodes in [&senders, &receivers].into_iter().flatten() {
                     self.impair(active, nodes);
                 }
-                let all = |set: &Option<NodeSet>| match set {
-                    None => "all".to_owned(),
-                    Some(set) => format!("{set:?}"),
-                };
-                let label = format!("{trouble}, {} → {}", all(&senders), all(&receivers));
+                let (from, to) = (senders.clone(), receivers.clone());
                 let kinds = Kinds::named(messages, self.facts.messages);
                 let trouble = trouble.clone();
-                self.label(active, label);
+                self.resolved(active, Injected::Link { trouble: trouble.clone(), from, to });
                 self.network.set_in(LinkRule {
                     link_fault: trouble,
                     senders,
@@ -265,7 +260,7 @@ impl World<'_> {
                 let mut draw = self.nemesis.draw(strike, DrawId::Targets);
                 let chosen = Nemesis::resolve(target, &view, &down, &mut draw);
                 let chosen: NodeSet = chosen.iter().filter(|node| down.contains(*node)).collect();
-                self.label(active, format!("restart {chosen:?}"));
+                self.resolved(active, Injected::on("restart", Effect::Other, chosen.clone()));
                 self.write_on(active, &chosen);
                 self.nemesis.active_faults[active].record.changed = chosen.len().into();
                 self.end_kills(&chosen);
@@ -365,7 +360,7 @@ impl World<'_> {
         }
         let strike = self.nemesis.active_faults[parent].strike;
         let active = self.nemesis.struck(strike, self.now, Some(lasts));
-        self.label(active, format!("clog {node}"));
+        self.resolved(active, Injected::Clog(node));
         self.impair(active, &NodeSet::from_iter([node]));
         let one = || Some(NodeSet::from_iter([node]));
         for (senders, receivers) in [(one(), None), (None, one())] {
@@ -380,7 +375,7 @@ impl World<'_> {
             });
         }
         self.note(InstanceId(node.0), 11, 0);
-        self.step(StepKind::Fault, None, || format!("clog {node}"));
+        self.step(StepKind::Fault, None, || Detail::Fault(Injected::Clog(node)));
         self.after(lasts, Occurrence::StrikeEnd { active });
     }
 
@@ -391,7 +386,7 @@ impl World<'_> {
         let chosen = Nemesis::resolve(target, &view, view.up, &mut draw);
         let chosen: NodeSet = chosen.iter().filter(|node| view.up.contains(*node)).collect();
         let fault = &self.nemesis.spec(strike).fault;
-        self.label(active, format!("{} {chosen:?}", fault.kind().name()));
+        self.resolved(active, Injected::on(fault.kind().name(), Effect::of(fault), chosen.clone()));
         chosen
     }
 
@@ -412,8 +407,8 @@ impl World<'_> {
         }
     }
 
-    pub(super) fn label(&mut self, active: usize, label: String) {
-        self.nemesis.active_faults[active].record.label = label;
+    pub(super) fn resolved(&mut self, active: usize, injected: Injected) {
+        self.nemesis.active_faults[active].record.injected = injected;
     }
 
     /// Ends what a strike did: mends its cut, restarts whom it took down.
@@ -445,8 +440,8 @@ impl World<'_> {
             self.ledger.recover();
             let record = &mut self.nemesis.active_faults[active].record;
             record.ended.get_or_insert(self.now);
-            let label = record.label.clone();
-            self.step(StepKind::Fault, None, || format!("end of {label}"));
+            let injected = record.injected.clone();
+            self.step(StepKind::Fault, None, || Detail::EndOf(injected));
         }
         self.end_machine_fault(active, &held);
         for node in downed.iter() {
@@ -480,7 +475,7 @@ impl World<'_> {
         self.news = true;
         self.next_look = self.now.checked_add(self.liveness_timeout()).unwrap_or(Time::NEVER);
         self.note(InstanceId(0), 8, 0);
-        self.step(StepKind::Fault, None, || "GST: faults end".to_owned());
+        self.step(StepKind::Fault, None, || Detail::Gst);
         self.network.settle(self.setup.delta);
         self.end_faults();
         if self.setup.recovery == Recovery::Core {
@@ -515,7 +510,9 @@ impl World<'_> {
         let away = away.saturating_sub(self.removed().count());
         let victims: NodeSet = able.into_iter().take(away).collect();
         let victims = victims.iter().filter(|node| self.up.contains(*node)).collect();
-        self.step(StepKind::Fault, None, || format!("{victims:?} stay down until the end"));
+        self.step(StepKind::Fault, None, || {
+            Detail::Fault(Injected::StayDown(NodeSet::clone(&victims)))
+        });
         self.take_down(&victims, Loss::Nothing, None);
         self.review_voter_processes();
         self.news = true;

@@ -18,6 +18,7 @@ use crate::interface::process::{Tcp, retransmission_timeout};
 use crate::kernel::network::{Network, Path};
 use crate::kernel::tcp::{SEGMENT, Tuning, Uplink, Window, on_wire};
 use crate::kernel::usage::Resource;
+use crate::results::detail::{Cause, Detail, Lost};
 use crate::results::trace::{Ends, StepKind};
 use crate::values::id::{NodeId, NodeSet, OpId};
 use crate::values::time::{Duration, Time};
@@ -161,7 +162,7 @@ impl World<'_> {
         {
             self.ledger.counts.messages -= 1;
             self.ledger.counts.bytes -= u64::from(written.bytes);
-            return self.discard_parcel(written.parcel, "still in its connection");
+            return self.discard_parcel(written.parcel, Cause::Unsent);
         }
 
         // Even an empty message needs a segment.
@@ -391,7 +392,7 @@ impl World<'_> {
         };
 
         self.count_late(from, to);
-        self.step(StepKind::Lose, None, || format!("connection {from} → {to}: a segment is lost"));
+        self.step(StepKind::Lose, None, || Detail::Lost(Lost::Segment([from, to])));
         if now.since(since) >= Tcp::LINUX.timeout {
             return self.close_flow(number);
         }
@@ -414,13 +415,15 @@ impl World<'_> {
 
     fn drop_written(&mut self, parcel: Parcel) {
         self.ledger.counts.down += 1;
-        self.discard_parcel(parcel, "no connection");
+        self.discard_parcel(parcel, Cause::Unconnected);
     }
 
-    fn discard_parcel(&mut self, Parcel { from, to, content, sent }: Parcel, why: &'static str) {
+    fn discard_parcel(&mut self, Parcel { from, to, content, sent }: Parcel, why: Cause) {
         match content {
             Content::Message(message) => {
-                self.tell(StepKind::Lose, None, Ends { from, to, sent }, why);
+                self.tell(StepKind::Lose, None, Ends { from, to, sent }, || {
+                    Detail::Lost(Lost::Message(why))
+                });
                 self.protocol.messages().discard(message);
             }
             Content::Letter(letter) => {

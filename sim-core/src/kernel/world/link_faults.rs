@@ -5,6 +5,7 @@ use crate::interface::erased::MessageId;
 use crate::interface::message::{Forger, Lie};
 use crate::kernel::cost::Cost;
 use crate::kernel::network::{Delivery, Dropped, PacketInfo};
+use crate::results::detail::{Cause, Detail, Lost};
 use crate::results::trace::{Ends, StepKind};
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 use crate::values::rng::Draw;
@@ -71,16 +72,16 @@ impl World<'_> {
         let counts = &mut self.ledger.counts;
         if let Some(drop) = delivery.dropped {
             let (count, why) = match drop {
-                Dropped::Lost => (&mut counts.lost, "lost"),
-                Dropped::Overflowed => (&mut counts.overflowed, "dropped: link queue full"),
+                Dropped::Lost => (&mut counts.lost, Cause::Loss),
+                Dropped::Overflowed => (&mut counts.overflowed, Cause::Overflow),
                 Dropped::Damaged => {
                     counts.corrupted += 1;
-                    (&mut counts.rejected, "dropped: wrong checksum")
+                    (&mut counts.rejected, Cause::Checksum)
                 }
             };
             *count += 1;
             self.count_late(from, to);
-            self.tell(StepKind::Lose, None, ends, why);
+            self.tell(StepKind::Lose, None, ends, || Detail::Lost(Lost::Message(why)));
             self.protocol.messages().discard(message);
             return;
         }
@@ -123,10 +124,12 @@ impl World<'_> {
         if damaged.is_none() {
             self.ledger.counts.rejected += 1;
             self.count_late(from, to);
-            self.tell(StepKind::Lose, None, self.leaving(from, to), "dropped: wrong checksum");
+            self.tell(StepKind::Lose, None, self.leaving(from, to), || {
+                Detail::Lost(Lost::Message(Cause::Checksum))
+            });
             return None;
         }
-        self.tell(StepKind::Alter, None, self.leaving(from, to), "corrupted in transit");
+        self.tell(StepKind::Alter, None, self.leaving(from, to), || Detail::Corrupted);
         self.mistrust(from);
         damaged
     }
@@ -315,7 +318,7 @@ mod tests {
             steps.filter(|step| step.kind == StepKind::Deliver && step.node == Some(NodeId(1)));
         arrived
             .map(|step| {
-                (step.at, step.what.rsplit("number: ").next().unwrap_or("").replace(" }", ""))
+                (step.at, step.text().rsplit("number: ").next().unwrap_or("").replace(" }", ""))
             })
             .collect()
     }

@@ -2,9 +2,10 @@
 
 use super::{World, instance_of};
 use crate::checking::checker::Class;
-use crate::checking::durability::{Durability, LOST_WRITES, Loss, NO_LOST_WRITE};
+use crate::checking::durability::{Durability, Loss, NO_LOST_WRITE};
 use crate::environment::setup::Checkers;
 use crate::interface::erased::Shown;
+use crate::results::detail::{Detail, Lost};
 use crate::results::trace::StepKind;
 use crate::values::id::{NodeId, OpId};
 
@@ -42,9 +43,9 @@ impl World<'_> {
     pub(super) fn conclude_durability(&mut self, is_cut: bool) -> Option<Shown> {
         let durability: &Durability = self.durability.as_ref()?;
         let is_checked = durability.is_exercised() && !is_cut;
-        for Loss { node, count, times: [first, last], .. } in durability.losses() {
+        for Loss { node, count, times, .. } in durability.losses() {
             self.step(StepKind::Lose, Some(instance_of(node)), || {
-                format!("{LOST_WRITES}{count} from {first} s to {last} s")
+                Detail::Lost(Lost::Acknowledged { count, times })
             });
         }
         let is_violated = self.breaches.iter().any(|breach| breach.property == NO_LOST_WRITE);

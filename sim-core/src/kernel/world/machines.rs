@@ -7,6 +7,8 @@ use crate::interface::erased::Input;
 use crate::interface::machine::{MachineEvent, MachineFault};
 use crate::interface::message::Kinds;
 use crate::kernel::network::LinkRule;
+use crate::results::detail::Detail;
+use crate::results::injected::{Effect, Injected};
 use crate::results::trace::StepKind;
 use crate::values::id::{NodeId, NodeSet};
 use crate::values::rng::Ratio;
@@ -72,7 +74,9 @@ impl World<'_> {
     pub(super) fn deploy_machine(&mut self, active: usize, node: NodeId, begins: bool) {
         let nodes = NodeSet::from_iter([node]);
         if begins {
-            self.step(StepKind::Fault, None, || format!("stop {nodes:?}"));
+            self.step(StepKind::Fault, None, || {
+                Detail::Fault(Injected::on("stop", Effect::Other, nodes.clone()))
+            });
             self.nemesis.active_faults[active].held.insert(node);
             self.nemesis.active_faults[active].record.changed += 1;
             self.tell_machine(node, MachineEvent::Begins(MachineFault::Stop));
@@ -98,7 +102,7 @@ impl World<'_> {
         let clients: NodeSet =
             self.clients.ids().map(|client| self.common.cluster.node_of(client)).collect();
         self.write(active, Clone::clone);
-        self.label(active, format!("partition {server:?} | clients"));
+        self.resolved(active, Injected::ClientsCutOff(server.clone()));
 
         for (senders, receivers) in [(&server, &clients), (&clients, &server)] {
             self.network.set_in(LinkRule {

@@ -4,6 +4,7 @@ use super::{World, instance_of};
 use crate::environment::target::Targets;
 use crate::interface::erased::Input;
 use crate::kernel::nemesis::{DrawId, FaultOccurrence, Nemesis};
+use crate::results::injected::{Effect, Injected};
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 
 impl World<'_> {
@@ -25,7 +26,7 @@ impl World<'_> {
         let mut draw = self.nemesis.draw(strike, DrawId::Targets);
         let nodes = Nemesis::resolve(target, &view, &all, &mut draw);
         let verb = if joins { "add" } else { "remove" };
-        self.label(active, format!("{verb} {nodes:?}"));
+        self.resolved(active, Injected::on(verb, Effect::Other, nodes.clone()));
         self.write_on(active, &nodes);
         self.nemesis.active_faults[active].record.changed = nodes.len().into();
         nodes.iter().for_each(|node| _ = self.have_left.remove(node));

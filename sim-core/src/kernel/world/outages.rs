@@ -8,7 +8,8 @@ use crate::interface::message::DiskMark;
 use crate::interface::protocol::Assumptions;
 use crate::kernel::nemesis::{DrawId, Nemesis};
 use crate::kernel::node::Output;
-use crate::results::trace::{StepKind, UNSYNCED};
+use crate::results::detail::{Detail, Lost};
+use crate::results::trace::StepKind;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 use crate::values::rng::Random as _;
 use crate::values::time::DurationRange;
@@ -64,12 +65,7 @@ impl World<'_> {
             if is_torn || unsynced > 0 {
                 let is_left = is_torn && !self.disks.drops_torn;
                 self.step(StepKind::Lose, Some(instance), || {
-                    let count = unsynced + u64::from(is_left);
-                    let (records, torn) = (
-                        if count == 1 { "record" } else { "records" },
-                        if is_torn { "; the first is torn" } else { "" },
-                    );
-                    format!("{UNSYNCED}: {count} {records}{torn}")
+                    Detail::Lost(Lost::Records { count: unsynced + u64::from(is_left), is_torn })
                 });
             }
             if lied_about > 0 {

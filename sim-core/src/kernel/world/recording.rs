@@ -9,6 +9,7 @@ use super::{Attempt, Occurrence, World};
 use crate::interface::erased::{Input, MessageId, Subject, TimerId};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::kernel::queue::Popped;
+use crate::results::detail::Detail;
 use crate::results::milestone::Milestones;
 use crate::results::trace::{Ends, EventKind, Link, NodeState, Step, StepKind, StepSink, Trace};
 use crate::values::digest::Digest;
@@ -34,10 +35,10 @@ pub(super) struct Recording<'a> {
     pub(super) armed_by: SortedMap<(InstanceId, TimerId), u64>,
 }
 
-/// The description of a step.
-enum Text {
+/// The detail of a step.
+enum Content {
     /// With the digest of its value.
-    Given(String, u64),
+    Given(Detail, u64),
     /// It is made only if somebody reads it.
     Of(Subject),
 }
@@ -49,10 +50,10 @@ impl World<'_> {
         &mut self,
         kind: StepKind,
         instance: Option<InstanceId>,
-        what: impl FnOnce() -> String,
+        detail: impl FnOnce() -> Detail,
     ) {
         if self.traced {
-            self.keep(kind, instance, None, Text::Given(what(), 0));
+            self.keep(kind, instance, None, Content::Given(detail(), 0));
         }
     }
 
@@ -66,7 +67,7 @@ impl World<'_> {
                 StepKind::Landmark,
                 Some(instance),
                 None,
-                Text::Given(format!("log: {line}"), 1),
+                Content::Given(Detail::Logged(line), 1),
             );
         }
     }
@@ -78,10 +79,10 @@ impl World<'_> {
         kind: StepKind,
         instance: Option<InstanceId>,
         ends: Ends,
-        what: &str,
+        detail: impl FnOnce() -> Detail,
     ) {
         if self.traced {
-            self.keep(kind, instance, Some(ends), Text::Given(what.to_owned(), 0));
+            self.keep(kind, instance, Some(ends), Content::Given(detail(), 0));
         }
     }
 
@@ -89,7 +90,7 @@ impl World<'_> {
     #[inline]
     pub(super) fn show(&mut self, kind: StepKind, instance: InstanceId, subject: Subject) {
         if self.traced {
-            self.keep(kind, Some(instance), None, Text::Of(subject));
+            self.keep(kind, Some(instance), None, Content::Of(subject));
         }
     }
 
@@ -103,7 +104,7 @@ impl World<'_> {
         ends: Ends,
         message: MessageId,
     ) {
-        self.keep(kind, Some(instance), Some(ends), Text::Of(Subject::Message(message)));
+        self.keep(kind, Some(instance), Some(ends), Content::Of(Subject::Message(message)));
     }
 
     /// Keeps a message that leaves, as a milestone or as a step.
@@ -119,18 +120,18 @@ impl World<'_> {
     #[cold]
     pub(super) fn show_input(&mut self, instance: InstanceId, input: Option<&Input>) {
         let node = self.nodes[instance.index()].identity;
-        let words = |subject| self.protocol.describe(subject, true).0;
+        let described = |subject| self.protocol.describe(subject, true).0;
         let mut ends = None;
-        let (kind, what) = match input.copied() {
-            None => (StepKind::Boot, "boots".to_owned()),
-            Some(Input::Request(op)) => (StepKind::Request, words(Subject::Request(op))),
-            Some(Input::Timer(timer)) => (StepKind::Timer, words(Subject::Timer(timer))),
-            Some(Input::Durable(mark)) => (StepKind::Durable, format!("up to {}", mark.0)),
+        let (kind, detail) = match input.copied() {
+            None => (StepKind::Boot, Detail::Boot),
+            Some(Input::Request(op)) => (StepKind::Request, described(Subject::Request(op))),
+            Some(Input::Timer(timer)) => (StepKind::Timer, described(Subject::Timer(timer))),
+            Some(Input::Durable(mark)) => (StepKind::Durable, Detail::Durable(mark)),
             Some(Input::Message(from, message)) => {
                 ends = Some(Ends { from, to: node, sent: self.event });
-                (StepKind::Deliver, words(Subject::Message(message)))
+                (StepKind::Deliver, described(Subject::Message(message)))
             }
-            Some(notice) => (StepKind::Deliver, format!("{notice:?}")),
+            Some(notice) => (StepKind::Deliver, Detail::Own(format!("{notice:?}"))),
         };
 
         if let Some(sink) = &mut self.recording.sink {
@@ -142,7 +143,7 @@ impl World<'_> {
                 kind,
                 ends,
                 value: 0,
-                what,
+                detail,
             });
         }
     }
@@ -151,12 +152,7 @@ impl World<'_> {
     #[inline]
     pub(super) fn show_event(&mut self, instance: InstanceId, announced: ProtocolEvent) {
         if self.traced {
-            let words = if self.recording.contents.is_some() {
-                String::new()
-            } else {
-                format!("{announced:?}")
-            };
-            let described = Text::Given(words, Digest::of(&announced));
+            let described = Content::Given(Detail::Announced(announced), Digest::of(&announced));
             self.keep(StepKind::Landmark, Some(instance), None, described);
         }
     }
@@ -167,7 +163,7 @@ impl World<'_> {
         kind: StepKind,
         instance: Option<InstanceId>,
         ends: Option<Ends>,
-        text: Text,
+        content: Content,
     ) {
         let node = instance.map(|instance| self.nodes[instance.index()].identity);
         let (at, event, cause) = (self.now, self.event, self.cause);
@@ -177,13 +173,14 @@ impl World<'_> {
             touched.extend(pictured.map(|it| (event, it)).filter(|it| !touched.contains(it)));
             return;
         }
-        let mut step = Step { at, event, cause, node, kind, ends, value: 0, what: String::new() };
-        (step.what, step.value) = match text {
-            Text::Given(what, value) => (what, value),
-            Text::Of(Subject::Message(message)) if contents.is_some() => {
-                (String::new(), self.protocol.messages().content_digest(message))
+        let unread = || Detail::Own(String::new());
+        let mut step = Step { at, event, cause, node, kind, ends, value: 0, detail: unread() };
+        (step.detail, step.value) = match content {
+            Content::Given(detail, value) => (detail, value),
+            Content::Of(Subject::Message(message)) if contents.is_some() => {
+                (unread(), self.protocol.messages().content_digest(message))
             }
-            Text::Of(subject) => {
+            Content::Of(subject) => {
                 let is_read = sink.as_mut().map_or(contents.is_none(), |sink| sink.reads(&step));
                 self.protocol.describe(subject, is_read)
             }
@@ -191,7 +188,7 @@ impl World<'_> {
         match (contents, sink) {
             (Some(contents), _) => {
                 contents.pair(event, kind as u64);
-                contents.word(if step.value == 0 { Digest::of(&step.what) } else { step.value });
+                contents.word(if step.value == 0 { Digest::of(&step.text()) } else { step.value });
             }
             (None, Some(sink)) => {
                 sink.step(step);

@@ -6,6 +6,7 @@ use crate::interface::erased::{Input, Seen, Subject};
 use crate::interface::problem::Span;
 use crate::kernel::clients::Overdue;
 use crate::kernel::nemesis::DrawId;
+use crate::results::detail::{Detail, Lost};
 use crate::results::trace::StepKind;
 use crate::values::id::{ClientId, InstanceId, NodeId, OpId};
 use crate::values::rng::Random as _;
@@ -125,7 +126,7 @@ impl World<'_> {
             return;
         }
         self.note(InstanceId(op.client.0), 6, 1);
-        self.step(StepKind::Lose, None, || format!("request {op}: its client gives up"));
+        self.step(StepKind::Lose, None, || Detail::Lost(Lost::GivenUp(op)));
         self.enter(instance_of(self.clients.node(op)), Seen::Abandoned { op });
         self.continue_loop(op.client, None);
     }

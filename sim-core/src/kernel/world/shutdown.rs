@@ -2,6 +2,8 @@
 
 use super::{Occurrence, World, instance_of};
 use crate::interface::erased::Input;
+use crate::results::detail::{Detail, Lost};
+use crate::results::injected::{Effect, Injected};
 use crate::results::trace::StepKind;
 use crate::values::id::{InstanceId, NodeId, NodeSet, OpId};
 use crate::values::time::Duration;
@@ -53,7 +55,9 @@ impl World<'_> {
         if shutdown.is_some_and(|(cause, _)| cause == active) {
             let nodes = NodeSet::from_iter([node]);
             self.show_to_monitor(instance_of(node));
-            self.step(StepKind::Fault, None, || format!("exit {nodes:?}"));
+            self.step(StepKind::Fault, None, || {
+                Detail::Fault(Injected::on("exit", Effect::Down, nodes.clone()))
+            });
             self.crash(&nodes, active);
         }
     }
@@ -111,7 +115,7 @@ impl World<'_> {
     /// A client hears that a node has refused it, and turns to the next.
     pub(super) fn hear_refusal(&mut self, node: NodeId, op: OpId) {
         if self.clients.count_refusal(op, node) {
-            self.step(StepKind::Lose, None, || format!("request {op}: refused by {node}"));
+            self.step(StepKind::Lose, None, || Detail::Lost(Lost::Refused(op, node)));
             self.turn(op, None);
         }
     }

@@ -7,6 +7,7 @@
 use super::{Occurrence, World, instance_of};
 use crate::interface::erased::{Input, MessageId};
 use crate::interface::process::Tcp;
+use crate::results::detail::{Detail, Lost};
 use crate::results::trace::StepKind;
 use crate::values::id::{Incarnation, InstanceId, NodeId};
 use crate::values::time::{Duration, Time};
@@ -114,7 +115,7 @@ impl World<'_> {
                 resumes: None,
             };
             self.stalls.insert(link, stall);
-            self.step(StepKind::Lose, None, || format!("connection {from} → {to}: stalls"));
+            self.step(StepKind::Lose, None, || Detail::Lost(Lost::Stall([from, to])));
         }
 
         // If only the acknowledgements are cut, the first segments arrive.

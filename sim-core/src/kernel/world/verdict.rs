@@ -11,6 +11,7 @@ use crate::interface::erased::{Closing, Shown};
 use crate::interface::quorum_group::{QuorumGroup, Shortfall};
 use crate::kernel::ledger::Books;
 use crate::kernel::service::{Excuses, Service};
+use crate::results::detail::Detail;
 use crate::results::outcome::{
     FaultEvent, Judgement, Measure, Metric, OutOfUse, Outcome, PropertyOutcome, Unjudged, Verdict,
 };
@@ -234,8 +235,9 @@ impl World<'_> {
         // The story of a trace leads to its first violation step.
         told.sort_by_key(|breach| breach.property != reason);
         for breach in told {
-            self.step(StepKind::Violation, None, || {
-                format!("{}: {}", breach.property, breach.witness)
+            self.step(StepKind::Violation, None, || Detail::Violation {
+                property: breach.property,
+                witness: breach.witness.clone(),
             });
         }
         let measured = self.measured.take().expect("they were taken at the end");

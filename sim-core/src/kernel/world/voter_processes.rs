@@ -6,6 +6,7 @@
 use super::{World, instance_of};
 use crate::interface::process::Tcp;
 use crate::kernel::node::Node;
+use crate::results::detail::{Detail, Lost};
 use crate::results::trace::StepKind;
 use crate::values::id::{InstanceId, NodeId, NodeSet};
 use crate::values::time::Duration;
@@ -83,7 +84,7 @@ impl World<'_> {
     }
 
     fn end_voter(&mut self, voter: InstanceId) {
-        self.step(StepKind::Lose, Some(voter), || "its voter ends".to_owned());
+        self.step(StepKind::Lose, Some(voter), || Detail::Lost(Lost::Voter));
         self.queue.retain_timers(|(instance, _)| *instance != voter);
         self.close_connections_of(|sender| sender == voter);
         self.end_process(voter);

@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use sim_core::digest::Digest;
+use sim_core::machine::DiskLoss;
 use sim_core::rng::Random as _;
 
 use super::image::{Change, DIRECTORY, Image, Inode};
 use super::rules::{Guarantee, Rules};
 use super::{MOST_QUOTED_BYTES, sectors, shown};
 use crate::config::Tearing;
-use crate::logs::LOSES;
 use crate::machine::draw;
 
 /// Takes the changes of names that the sync of a directory makes durable: those within it, and the earlier ones that
@@ -60,13 +60,13 @@ fn take_names<'a>(
 }
 
 impl Image {
-    /// Applies what was synced, and some of the rest. Returns the losses in words.
+    /// Applies what was synced, and some of the rest. Returns the losses.
     pub(super) fn survive(
         &mut self,
         changes: &[Change],
         rules: &Rules,
         [seed, boot]: [u64; 2],
-    ) -> Vec<String> {
+    ) -> Vec<DiskLoss> {
         let (tearing, has_order) = (rules.tearing, rules.has(Guarantee::OrderedNames));
         let is_strict =
             changes.iter().any(|it| matches!(it, Change::SyncFile(_) | Change::SyncDirectory(_)));
@@ -86,7 +86,7 @@ impl Image {
                 sectors::survive(self.files.entry(inode).or_default(), &unsynced, rules, draw(seed))
                 && let Some(name) = self.name_of(inode)
             {
-                losses.push(format!("{LOSES} unsynced writes to {name}: {loss}"));
+                losses.push(DiskLoss::Sectors(name, loss));
             }
         }
         losses
@@ -159,14 +159,14 @@ impl Image {
         }
     }
 
-    /// Applies none, all, or the first few with the next one torn. Returns the loss in words.
+    /// Applies none, all, or the first few with the next one torn. Returns the loss.
     fn apply_some(
         &mut self,
         inode: Inode,
         unsynced: &[&Change],
         rules: &Rules,
         seed: u64,
-    ) -> Option<String> {
+    ) -> Option<DiskLoss> {
         if unsynced.is_empty() {
             return None;
         }
@@ -178,30 +178,23 @@ impl Image {
             _ => (random.below(unsynced.len() as u64) as usize, true),
         };
         unsynced[..kept].iter().for_each(|change| self.apply(change));
-        let mut torn = String::new();
+        let mut torn = None;
         if let Change::Write(_, start, bytes) = unsynced.get(kept)?
             && is_torn
             && bytes.len() > 1
         {
             let part = &bytes[..1 + random.below(bytes.len() as u64 - 1) as usize];
             self.apply(&Change::Write(inode, *start, part.into()));
-            torn = match part.len() {
-                ..=MOST_QUOTED_BYTES => format!(", but for the torn \"{}\"", part.escape_ascii()),
-                length => format!(", but for {length} torn bytes at {start}"),
-            };
+            torn = Some(match part.len() {
+                ..=MOST_QUOTED_BYTES => format!("the torn \"{}\"", part.escape_ascii()),
+                length => format!("{length} torn bytes at {start}"),
+            });
         }
-        let what = match inode {
-            DIRECTORY => {
-                let paths = BTreeSet::from_iter(
-                    unsynced[kept..].iter().flat_map(|it| it.paths()).map(|it| shown(it)),
-                );
-                format!(
-                    "creations, renames or removals of {}: they need a sync of the directory",
-                    Vec::from_iter(paths).join(", ")
-                )
-            }
-            _ => format!("writes to {}", self.name_of(inode)?),
-        };
-        Some(format!("{LOSES} unsynced {what}{torn}"))
+
+        if inode == DIRECTORY {
+            let paths = unsynced[kept..].iter().flat_map(|it| it.paths()).map(|it| shown(it));
+            return Some(DiskLoss::Names(Vec::from_iter(BTreeSet::from_iter(paths))));
+        }
+        Some(DiskLoss::Writes(self.name_of(inode)?, torn))
     }
 }

@@ -242,7 +242,10 @@ mod tests {
     }
 
     /// The files and the losses after a power failure.
-    fn survivors(earlier: Disk, seed: u64) -> (Vec<(PathBuf, Vec<u8>)>, Vec<String>) {
+    fn survivors(
+        earlier: Disk,
+        seed: u64,
+    ) -> (Vec<(PathBuf, Vec<u8>)>, Vec<sim_core::machine::DiskLoss>) {
         let durable = &earlier.receipts[..earlier.durable as usize];
         let stored = Vec::from_iter(durable.iter().map(|receipt| Stored::Intact(*receipt)));
         let mut disk = Disk::new(earlier.config.clone(), 0);

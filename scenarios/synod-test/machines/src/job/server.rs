@@ -5,6 +5,7 @@ use std::task::{Context, Poll, Waker};
 
 use serde_json::json;
 use sim_core::digest::Digest;
+use sim_core::machine::Act as Told;
 use sim_core::time::{Duration, Time};
 
 use super::http::{self, Flaw, LARGEST_REQUEST, Request};
@@ -135,7 +136,10 @@ impl Server {
                 Poll::Ready(_) => {
                     if peer.plan.iter().any(|(_, act)| !matches!(act, Act::Close)) {
                         tell(|| {
-                            format!("sees that the job no longer waits for request {}", peer.number)
+                            Told::Other(format!(
+                                "sees that the job no longer waits for request {}",
+                                peer.number
+                            ))
                         });
                     }
                     return false;
@@ -159,7 +163,7 @@ impl Server {
             let is_due = |(at, act): &mut (Time, Act)| *at <= now && !matches!(act, Act::Hang);
             match peer.plan.pop_front_if(is_due) {
                 Some((_, Act::Send(bytes))) => peer.unsent = bytes,
-                Some((_, Act::Tell(line))) => tell(|| line),
+                Some((_, Act::Tell(line))) => tell(|| Told::Other(line)),
                 Some((_, Act::KillJob)) => {
                     self.machine.lock().outputs.push(Output::Send(JOB, Packet::Kill));
                 }
@@ -213,7 +217,7 @@ impl Server {
             plan.iter().take_while(|(after, act)| after.is_zero() && matches!(act, Act::Tell(_)));
         for (_, act) in plan.drain(..at_once.count()) {
             if let Act::Tell(line) = act {
-                tell(|| line);
+                tell(|| Told::Other(line));
             }
         }
         self.machine.lock().outputs.extend(notes.into_iter().map(Output::Note));

@@ -9,6 +9,7 @@ use tracing_core::span::{Attributes, Id, Record};
 use tracing_core::{Dispatch, Event, Field, Interest, Level, Metadata, Subscriber};
 
 use super::{listening, tell};
+use sim_core::machine::Act;
 
 /// Takes the events of this thread while the result lives.
 pub fn subscribe() -> DefaultGuard {
@@ -42,7 +43,7 @@ impl Subscriber for Story {
                     name => write!(line, " {name}={value:?}"),
                 };
             });
-            line
+            Act::Other(line)
         });
     }
 

@@ -9,6 +9,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use sim_core::digest::Digest;
+use sim_core::machine::Act;
 
 use super::threads::Thread;
 use crate::logs::tell;
@@ -90,7 +91,7 @@ impl Thread {
             let time = Duration::from_nanos(
                 bits % (system.timescale().as_nanos() / STALLS_IN_A_TIMESCALE),
             );
-            tell(|| format!("has a thread that stalls for {time:.1?} after a write"));
+            tell(|| Act::Other(format!("has a thread that stalls for {time:.1?} after a write")));
             self.spend(time);
         }
     }

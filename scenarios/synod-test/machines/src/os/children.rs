@@ -20,6 +20,7 @@ use crate::lock;
 use crate::logs::tell;
 use crate::machine::{wait, wake};
 use crate::supervisor::Cause;
+use sim_core::machine::Act;
 
 impl Tree {
     /// Tells the parent of a zombie, and removes that if nobody will wait for it.
@@ -67,7 +68,10 @@ impl Thread {
 
     /// Handles the end of a process that is not the first.
     pub(super) fn end_child(&self, ending: Ending) {
-        tell(|| in_words(ending));
+        tell(|| match ending {
+            Ending::Signal(SIGKILL) => Act::Killed,
+            other => Act::Other(in_words(other)),
+        });
         let open = Vec::from_iter(lock(&self.process.descriptors).numbers());
         open.into_iter().for_each(|fd| self.discard(fd as Fd));
         *lock(&self.process.alarms) = Default::default();

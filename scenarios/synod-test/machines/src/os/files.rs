@@ -12,6 +12,7 @@ use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use sim_core::digest::Digest;
+use sim_core::machine::{Act, FileCall};
 use sim_core::message::DiskMark;
 use sim_core::time::Time;
 use synod_tracer::Error::Errno;
@@ -213,7 +214,7 @@ impl Thread {
             Err(_) if has(O_CREAT) => {
                 self.check_free(path)?;
                 self.machine().check_room(path)?;
-                tell(|| format!("creates {}", shown(path)));
+                tell(|| Act::File(shown(path), FileCall::Create(None)));
                 let inode = self.machine().lock().disk.create(path);
                 self.set_attributes_of_new(inode, mode);
                 Ok(Entry::File(inode))
@@ -274,13 +275,7 @@ impl Files for Thread {
             && !is_of_system(&path)
             && !self.is_lookup(&path)
         {
-            tell(|| {
-                format!(
-                    "cannot open {}: {}",
-                    shown(&path),
-                    if number == ENOENT { "it does not exist" } else { "it exists already" }
-                )
-            });
+            tell(|| Act::File(shown(&path), FileCall::CannotOpen { exists: number == EEXIST }));
         }
         let entry = entry?;
         if self.is_of_program() && flags & O_PATH == 0 && self.is_fifo(entry.inode()) {
@@ -428,7 +423,7 @@ impl Files for Thread {
         self.wait_until_durable(
             mark.ok_or_else(|| self.machine().failed_sync(Path::new(""), true))?,
         )?;
-        tell(|| "has synced its whole disk".to_owned());
+        tell(|| Act::SyncsDisk);
         Ok(())
     }
 
@@ -537,7 +532,7 @@ impl Files for Thread {
         let path = self.in_turn(self.key_of_name(at)?)?;
         self.check_free(&path)?;
         self.machine().check_room(&path)?;
-        tell(|| format!("creates the directory {}", shown(&path)));
+        tell(|| Act::File(shown(&path), FileCall::Create(Some("directory"))));
         self.machine().lock().disk.change(Change::Create(path.clone(), DIRECTORY));
         self.set_attributes_of_new(identity(&path, DIRECTORY), mode);
         self.pay_for_change();
@@ -547,7 +542,7 @@ impl Files for Thread {
     fn remove(&self, at: At<'_>, is_directory: bool) -> Result {
         let path = self.in_turn(self.key_of_name(at)?)?;
         self.release(&path, is_directory)?;
-        tell(|| format!("removes {}", shown(&path)));
+        tell(|| Act::File(shown(&path), FileCall::Remove));
         self.machine().lock().disk.change(Change::Rename(path, None));
         self.pay_for_change();
         Ok(())
@@ -567,7 +562,7 @@ impl Files for Thread {
         }
         let (path, inode) = self.create_special(at, S_IFLNK | 0o777)?;
         self.machine().lock().disk.link_targets.insert(inode, target.to_owned());
-        tell(|| format!("creates {} as a link to {}", shown(&path), target.display()));
+        tell(|| Act::File(shown(&path), FileCall::Symlink(target.display().to_string())));
         self.pay_for_change();
         Ok(())
     }
@@ -580,7 +575,7 @@ impl Files for Thread {
         self.check_free(&to)?;
         check_device(&from, &to)?;
         let inode = self.own(&from)?;
-        tell(|| format!("links {} to {}", shown(&to), shown(&from)));
+        tell(|| Act::File(shown(&to), FileCall::Link(shown(&from))));
         self.machine().lock().disk.change(Change::Create(to, inode));
         self.pay_for_change();
         Ok(())

@@ -20,6 +20,7 @@ use crate::disk::{Inode, shown};
 use crate::lock;
 use crate::logs::tell;
 use crate::machine::{wait, wake};
+use sim_core::machine::{Act, FileCall};
 
 /// What a socket is bound to.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -120,7 +121,7 @@ impl Thread {
                 let made = self.create_special(at, S_IFSOCK | 0o777);
                 let (path, inode) =
                     if made == Err(Errno(EEXIST)) { Err(Errno(EADDRINUSE)) } else { made }?;
-                tell(|| format!("creates the socket {}", shown(&path)));
+                tell(|| Act::File(shown(&path), FileCall::Create(Some("socket"))));
                 (Place::File(inode), [at.1.as_os_str().as_bytes(), &[0]].concat())
             }
             None => (Place::Abstract(name.to_vec()), name.to_vec()),

@@ -9,6 +9,7 @@ use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use sim_core::machine::{Act, FileCall};
 use sim_core::time::Time;
 use synod_tracer::Error::{Errno, Refused};
 use synod_tracer::libc::*;
@@ -302,7 +303,7 @@ impl Thread {
         self.own(from)?;
         self.machine().lock().disk.change(Change::Rename(from.to_owned(), Some(to.to_owned())));
         self.follow_rename(from, to);
-        tell(|| format!("renames {} to {}", shown(from), shown(to)));
+        tell(|| Act::File(shown(from), FileCall::Rename(shown(to))));
         self.pay_for_change();
         Ok(())
     }

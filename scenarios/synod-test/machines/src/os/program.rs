@@ -18,6 +18,7 @@ use crate::machine::Output;
 use crate::problem::{Note, Value};
 use crate::supervisor::Cause;
 use crate::{Line, Uncompared, lock};
+use sim_core::machine::{Act, FileCall};
 
 /// What the programs of a file may print in one run. All of it is kept.
 const MOST_PRINTED_LINES: usize = 100_000;
@@ -204,7 +205,7 @@ impl Programs for Thread {
 
     fn make_fifo(&self, at: At<'_>, mode: u32) -> Result {
         let (path, _) = self.create_special(at, mode)?;
-        tell(|| format!("creates the pipe {}", shown(&path)));
+        tell(|| Act::File(shown(&path), FileCall::Create(Some("pipe"))));
         Ok(())
     }
 

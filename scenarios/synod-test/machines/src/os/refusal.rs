@@ -7,6 +7,7 @@ use synod_tracer::libc::*;
 
 use super::threads::Thread;
 use crate::supervisor::Cause;
+use sim_core::machine::Act;
 
 /// Crates that only pass a call on.
 const LIBRARIES: [&str; 12] = [
@@ -56,7 +57,9 @@ impl Os for Thread {
         }
 
         let what = format!("called `{function}`, {reason}");
-        crate::logs::tell(|| format!("gets {error}, because the test declines `{function}`"));
+        crate::logs::tell(|| {
+            Act::Other(format!("gets {error}, because the test declines `{function}`"))
+        });
         let label = self.machine().label();
         system
             .seen()

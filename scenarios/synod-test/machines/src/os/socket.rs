@@ -4,6 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::task::{Context, Poll, Waker, ready};
 
 use sim_core::id::NodeId;
+use sim_core::machine::Act;
 use synod_tracer::Error::{Errno, Refused};
 use synod_tracer::Result;
 use synod_tracer::libc::*;
@@ -134,10 +135,10 @@ impl Socket {
             && self.machine.lock().tcp.is_port_held(address.port())
         {
             crate::logs::tell(|| {
-                format!(
+                Act::Other(format!(
                     "cannot bind port {} without SO_REUSEADDR: a connection has it, or is in TIME_WAIT",
                     address.port()
-                )
+                ))
             });
             return Err(Errno(EADDRINUSE));
         }

@@ -1,5 +1,6 @@
 //! The tasks of a client: its operations, and reading the acknowledged writes back.
 
+use sim_core::machine::Act;
 use sim_core::protocol::Context;
 use sim_core::time::Time;
 
@@ -25,7 +26,7 @@ impl Hosted {
             runtime::spawn(async move {
                 let result = task.await.map_err(|error| with_causes(&*error));
                 if let Err(error) = &result {
-                    logs::tell(|| format!("ends its operation with an error: {error}"));
+                    logs::tell(|| Act::Other(format!("ends its operation with an error: {error}")));
                 }
                 machine.lock().outputs.push(Output::Ended(result));
             });

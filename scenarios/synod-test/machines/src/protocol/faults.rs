@@ -1,5 +1,6 @@
 //! The faults that a machine outlives, and so carries out itself.
 
+use sim_core::machine::Act;
 use sim_core::machine::MachineFault;
 use sim_core::protocol::Context;
 use sim_core::rng::Random as _;
@@ -70,7 +71,7 @@ impl Hosted {
         }
 
         self.is_stopping = true;
-        ctx.log("gets SIGTERM".to_owned());
+        ctx.tell(Act::Signalled("SIGTERM".to_owned()));
         let grace = ctx.config().grace.unwrap_or(self.machine.system().timescale() * GRACE);
         ctx.set_timer(Timer::Grace, grace);
         self.step(ctx, Input::Event(&mut || {}));
@@ -80,7 +81,9 @@ impl Hosted {
     pub(super) fn end_grace(&mut self, ctx: &mut Context<'_, Self>) {
         // A pause may have held back the timer, so that the end of the process came too late to cancel it.
         if self.is_stopping {
-            ctx.log("gets SIGKILL, because it has not ended within its `grace`".to_owned());
+            ctx.tell(Act::Signalled(
+                "SIGKILL, because it has not ended within its `grace`".to_owned(),
+            ));
             self.end_process(ctx);
             self.restart(ctx);
         }
@@ -96,7 +99,7 @@ impl Hosted {
         self.machine.system().run().has_killed_a_process = true;
         match victim {
             Victim::First => {
-                ctx.log("ends: its first process is killed".to_owned());
+                ctx.tell(Act::Ends("its first process is killed".to_owned()));
                 self.end_process(ctx);
                 self.owe(Duty::Run, "has not started again", ctx);
                 Self::restart_soon(ctx);

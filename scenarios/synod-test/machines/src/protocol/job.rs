@@ -1,5 +1,6 @@
 //! The life of a job: its start, its kills, its end and its deadline.
 
+use sim_core::machine::Act;
 use sim_core::protocol::Context;
 use sim_core::time::{Duration, Time};
 
@@ -40,7 +41,7 @@ impl Hosted {
 
     pub(super) fn kill_job(&mut self, ctx: &mut Context<'_, Self>) {
         if Self::has_process(ctx) {
-            ctx.log("gets SIGKILL".to_owned());
+            ctx.tell(Act::Signalled("SIGKILL".to_owned()));
             self.end_process(ctx);
             ctx.set_timer(Timer::Restart, RESTART);
         }
@@ -53,7 +54,7 @@ impl Hosted {
         ctx: &mut Context<'_, Self>,
     ) {
         let text = &text.replacen("panicked and exited", "had an uncaught error, and exited", 1);
-        ctx.log(format!("ends: it {}", text.lines().next().unwrap_or_default()));
+        ctx.tell(Act::Ends(format!("it {}", text.lines().next().unwrap_or_default())));
         self.end_process(ctx);
 
         let system = System::current();

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sim_core::machine::Act;
 use sim_core::protocol::Context;
 use sim_core::rng::Random as _;
 use sim_core::time::Duration;
@@ -133,7 +134,7 @@ impl Hosted {
         }
         let first_line = text.lines().next().unwrap_or_default();
         if self.is_stopping && matches!(cause, Cause::Success | Cause::Error) {
-            ctx.log(format!("ends: it {first_line}"));
+            ctx.tell(Act::Ends(format!("it {first_line}")));
             self.end_process(ctx);
             return self.restart(ctx);
         }
@@ -162,7 +163,7 @@ impl Hosted {
             return Self::fail_run(sentence, ctx);
         }
 
-        ctx.log(format!("ends: it {first_line}"));
+        ctx.tell(Act::Ends(format!("it {first_line}")));
         self.end_process(ctx);
         if cause == Cause::Success {
             self.exit = Some(sentence.clone());
@@ -179,7 +180,7 @@ impl Hosted {
 
     /// Handles the end of a command that runs once. The servers that it needs may not be up yet, so a failure is repeated.
     fn end_single_command(&mut self, cause: Cause, end: &str, ctx: &mut Context<'_, Self>) {
-        ctx.log(format!("ends: it {end}"));
+        ctx.tell(Act::Ends(format!("it {end}")));
         self.end_process(ctx);
 
         let system = System::current();

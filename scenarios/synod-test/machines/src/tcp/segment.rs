@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim_core::id::NodeId;
-use sim_core::machine::words::SEGMENT;
+use sim_core::machine::Segment as Shown;
 
 pub(super) use crate::Uncompared;
 
@@ -91,12 +91,18 @@ impl Segment {
     }
 }
 
+impl Segment {
+    pub(crate) fn shown(&self) -> Shown {
+        match &self.body {
+            Body::Part(_, Part::Data(bytes)) => Shown::Data(bytes.escape_ascii().to_string()),
+            Body::Part(_, Part::Encrypted(_)) => Shown::Other("of TLS".to_owned()),
+            body => Shown::Other(format!("{body:?}")),
+        }
+    }
+}
+
 impl fmt::Debug for Segment {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match &self.body {
-            Body::Part(_, Part::Data(bytes)) => write!(f, "{SEGMENT} \"{}\"", bytes.escape_ascii()),
-            Body::Part(_, Part::Encrypted(_)) => write!(f, "{SEGMENT} of TLS"),
-            body => write!(f, "{SEGMENT} {body:?}"),
-        }
+        write!(f, "{}", self.shown())
     }
 }
