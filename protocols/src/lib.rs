@@ -93,7 +93,7 @@ pub mod validation;
 
 // They are a crate of their own, so that a change in a protocol does not compile them again.
 #[doc(inline)]
-pub use problems::{algorithms, problem};
+pub use problems::{algorithms, histories, problem};
 
 use sim_core::simulation::Entry;
 

@@ -426,6 +426,35 @@ fn above_the_loader_keys_are_named_by_their_declarations() {
     assert_eq!(literal_paths(r#"has("workload.rate") && it["disk"]["sync"] == 1"#).len(), 2);
 }
 
+/// A change of wording or of a key's name would silently break what reads these.
+#[test]
+fn parts_exchange_no_text_and_no_json() {
+    let tests_of_text = [
+        "==",
+        "!=",
+        ".starts_with(",
+        ".ends_with(",
+        ".contains(",
+        ".strip_prefix(",
+        ".split_once(",
+    ];
+    for (path, code) in code_of_scenarios() {
+        let code: String = code.split_whitespace().collect();
+        for text in ["step.text()", ".words()", ".detail.to_string()", ".injected.to_string()"] {
+            for test in tests_of_text {
+                assert!(
+                    !code.contains(&format!("{text}{test}")),
+                    "{path}: match on the step's `Detail`"
+                );
+            }
+        }
+
+        let is_loader = ["base/", "load/", "systems/"].iter().any(|it| path.starts_with(it));
+        let reads_tree = code.contains("protocol_of(") || code.contains("simulation.config()");
+        assert!(is_loader || !reads_tree, "{path}: use `Point::setting`");
+    }
+}
+
 #[test]
 fn each_key_is_declared_once() {
     let all = code_of_scenarios();

@@ -11,6 +11,7 @@ use serde_json::Value as Json;
 use sim_core::adversary::AdversarySpec;
 use sim_core::rng::Ratio;
 use sim_core::setup::{ClockSpec, CostSpec, DiskSpec, Gst, Limits, NetworkSpec, Recovery};
+use sim_core::simulation::Simulation;
 use sim_core::time::Duration;
 
 /// The path of a setting whose value is a `T`. A key that takes several forms is one of `Json`.
@@ -20,6 +21,13 @@ pub(crate) struct Key<T> {
 }
 
 impl<T: DeserializeOwned> Key<T> {
+    /// The value of a key of `[protocol]` in the runs of a simulation. It costs less than all settings of a point do.
+    pub(crate) fn in_protocol(&self, simulation: &dyn Simulation) -> Option<T> {
+        let name = self.path.strip_prefix("protocol.").expect("it is a key of the protocol");
+        let value = protocol_of(simulation).get_mut(name)?.take();
+        T::deserialize(Some(value).filter(|value| !value.is_null())?).ok()
+    }
+
     /// Its value in resolved settings; `None` if they lack it.
     pub(crate) fn of(&self, settings: &Json) -> Option<T> {
         T::deserialize(Some(self.at(settings)).filter(|value| !value.is_null())?).ok()
@@ -33,6 +41,11 @@ impl<T: DeserializeOwned> Key<T> {
     pub(crate) fn slot<'a>(&self, settings: &'a mut Json) -> &'a mut Json {
         slot(settings, self.path)
     }
+}
+
+/// The keys of a protocol as a tree. Only the loader and the rules of real systems work on that.
+pub(crate) fn protocol_of(simulation: &dyn Simulation) -> Json {
+    serde_json::to_value(simulation.config()).expect("settings can be written")
 }
 
 /// The place of a path, which is made if it is missing.
@@ -188,6 +201,7 @@ keys! {
     COPIES = "protocol.copies": u64;
     DEADLINE = "protocol.deadline": Duration;
     EAGER = "protocol.eager": bool;
+    EMPTY_BLOCKS = "protocol.empty_blocks": Json;
     ELECTION_TIMEOUT = "protocol.election_timeout": String;
     FILES = "protocol.files": Json;
     FIRST_LEADER = "protocol.first_leader": Json;
@@ -204,17 +218,21 @@ keys! {
     LEADER_VIEWS = "protocol.leader_views": u64;
     LEADING_VOTER = "protocol.leading_voter": u64;
     LIKE = "protocol.like": Json;
+    LOCK = "protocol.lock": bool;
     ROUTING = "protocol.routing": Json;
     STALLS = "protocol.stalls": bool;
     LOSES_ALL = "protocol.loses_all": bool;
+    MANAGED_BY = "protocol.managed_by": String;
     MAX_IN_SYNC = "protocol.max_in_sync": u64;
     MAX_LAG = "protocol.max_lag": Duration;
+    MEMPOOL = "protocol.mempool": String;
     PROTOCOL_MEMBERS = "protocol.members": u64;
     MIN_IN_SYNC = "protocol.min_in_sync": u64;
     MUTANT = "protocol.mutant": Json;
     NODES = "protocol.nodes": u64;
     ON_RESTART = "protocol.on_restart": String;
     PERIOD = "protocol.period": Duration;
+    PROGRAMS = "protocol.programs": bool;
     PROMOTION = "protocol.promotion": Duration;
     QUORUM = "protocol.quorum": Json;
     READ_QUORUM = "protocol.read_quorum": u64;
@@ -224,6 +242,7 @@ keys! {
     RULE = "protocol.rule": String;
     SESSION = "protocol.session": Duration;
     START_UP = "protocol.start_up": Duration;
+    SUBMIT = "protocol.submit": String;
     TAKES = "protocol.takes": Json;
     TEARING = "protocol.tearing": String;
     TIE = "protocol.tie": String;

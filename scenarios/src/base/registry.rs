@@ -170,11 +170,6 @@ pub(crate) fn caveat(entry: &Entry) -> Option<String> {
     declared(entry, "x-caveat").as_str().map(str::to_owned)
 }
 
-/// Whether a protocol has a controller beside its `nodes`.
-pub(crate) fn has_controller(entry: &Entry) -> bool {
-    declared(entry, "x-controller") == true
-}
-
 /// How many nodes of a protocol are no agents, but serve them.
 pub(crate) fn services(entry: &Entry) -> u32 {
     declared(entry, "x-services").as_u64().map_or(0, |count| count as u32)

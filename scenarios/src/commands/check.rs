@@ -1,8 +1,8 @@
 //! `synod check`: judges a history that another program recorded.
 
+use protocols::histories::{self, Asked, Judged, Model, Value, Verb};
 use serde_json::json;
 use sim_core::linearizability::CallOutcome;
-use sim_core::machine::Judged;
 use sim_core::transactions;
 
 use crate::arguments::{CheckArgs, Format};
@@ -12,9 +12,7 @@ use crate::base::terminal::{Terminal, plural, wrapped};
 use crate::base::text_file;
 use crate::formats::history::choice::{Object, is_observed};
 use crate::formats::history::events::{Exchange, exchanges};
-use crate::formats::history::model::{Model, Verb};
-use crate::formats::history::value::Value;
-use crate::formats::history::{self, Dialect, Found, Recorded, Wrong};
+use crate::formats::history::{self, Recorded, Wrong};
 use crate::formats::input::{self, Input};
 
 /// The width of the diagram.
@@ -80,34 +78,6 @@ pub(crate) fn check(
         diagram(&found.part, width).iter().try_for_each(|line| terminal.line(line))?;
     }
     Ok(found.code)
-}
-
-/// The same verdict for a history that a run of machines has made, in JSON. `model` may be a level of isolation.
-///
-/// # Panics
-/// If that is no history of this model.
-#[doc(hidden)]
-pub fn judge(text: &str, model: &str) -> Judged {
-    /// Each run of a search is judged, so none may take long.
-    const STATES: usize = 200_000;
-    const CHECKED: &str = "a run checks each answer before it records it";
-
-    let input = Input::new(text);
-    let all = if text.is_empty() { Vec::new() } else { exchanges(&input).expect(CHECKED) };
-    let found = match <Object as clap::ValueEnum>::from_str(model, false) {
-        Ok(object) => {
-            let layout = object.model().unwrap_or(Model::Register);
-            let history =
-                history::operations(&all, layout, Dialect::Jepsen, &input).expect(CHECKED);
-            linearizability(&all, &history, (object, STATES), &|_| {})
-        }
-        Err(_) => isolation(&all, Some(model), STATES).expect(CHECKED),
-    };
-    match found.code {
-        0 => Judged::Holds,
-        10 => Judged::Violated(found.answer, found.part.iter().map(|row| row.of.lines.0).collect()),
-        _ => Judged::Undecided,
-    }
 }
 
 /// What was found, with the operations that show it.
@@ -176,8 +146,8 @@ const SLOW_STATES: usize = 1_000_000;
 const LONGEST_WORDS: usize = 200;
 
 /// What went wrong with an element, as a further sentence; nothing if it is not that simple.
-fn reason(history: &[Recorded], object: Object) -> String {
-    let anomaly = object.model().and_then(|model| crate::formats::history::anomaly(history, model));
+fn reason(history: &[&Asked], object: Object) -> String {
+    let anomaly = object.model().and_then(|model| histories::anomaly(history, model));
     anomaly
         .map(|it| format!(" Element {}.", clipped(&clean(&it.reason), LONGEST_WORDS)))
         .unwrap_or_default()
@@ -199,18 +169,19 @@ fn linearizability<'a>(
             ));
         }
     };
-    match object.judge(history, states, &on_round) {
-        Found::Linearizable => Finding::holds(format!(
+    let operations = Vec::from_iter(history.iter().map(|it| &it.operation));
+    match object.judge(&operations, states, &on_round) {
+        Judged::Linearizable => Finding::holds(format!(
             "Linearizable: a {model} could have given all answers to {count}."
         )),
-        Found::Inconclusive => Finding::open(&format!("the search ended after {states} states")),
-        Found::Violation(part) => Finding {
+        Judged::Inconclusive => Finding::open(&format!("the search ended after {states} states")),
+        Judged::Violation(part) => Finding {
             code: 10,
             answer: format!(
                 "Not linearizable: no {model} gives these answers to {} of {count}, in any order that respects real \
                  time.{}",
                 part.len(),
-                reason(history, object)
+                reason(&operations, object)
             ),
             part: part
                 .iter()

@@ -47,7 +47,8 @@ pub(super) fn with_nodes(view: &ViewArgs, point: &Point) -> Result<ViewArgs, Err
         view.node.push(node);
     }
     let (nodes, workload) = (point.cluster().n, point.simulation.workload());
-    let are_nodes = point.entry.clients_on_network || workload.clients_at == ClientsAt::Network;
+    let are_nodes =
+        point.entry.traits.clients_on_network || workload.clients_at == ClientsAt::Network;
     let all = nodes + if are_nodes { workload.clients } else { 0 };
     match view.node.iter().find(|node| node.0 >= all) {
         Some(node) => {

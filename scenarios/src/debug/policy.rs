@@ -6,7 +6,6 @@ use sim_core::target::Target;
 use sim_core::time::Duration;
 
 use crate::base::key;
-use crate::base::registry;
 use crate::load::point::Point;
 
 pub(crate) const KILL: &str = "kill";
@@ -69,7 +68,7 @@ impl Policy {
     };
 
     pub(crate) fn of(entry: &Entry) -> &'static Self {
-        if registry::declared(entry, "x-hosted") == true { &Self::HOSTED } else { &Self::PROTOCOL }
+        if entry.traits.is_machine { &Self::HOSTED } else { &Self::PROTOCOL }
     }
 
     /// The kind of a fault, as a test names it.
@@ -106,7 +105,7 @@ impl Policy {
     /// Whether its runs start real processes, so that only a few seeds can be tried.
     pub(crate) fn is_slow(&self, point: &Point) -> bool {
         point.simulation.facts().slowness > 1
-            || !self.sees_inside && serde_json::json!(point.simulation.config())["programs"] == true
+            || !self.sees_inside && point.setting(key::PROGRAMS) == Some(true)
     }
 
     /// The time before which no fault is drawn, because the nodes of a test are still setting themselves up.
@@ -114,8 +113,7 @@ impl Policy {
         if self.sees_inside {
             return Duration::ZERO;
         }
-        let config = serde_json::json!(point.simulation.config());
-        config["start_up"].as_str().and_then(|text| text.parse().ok()).unwrap_or_default()
+        point.setting(key::START_UP).unwrap_or_default()
     }
 
     /// The number of faults that may begin within that time.

@@ -78,9 +78,7 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
     if point.entry.about.is_service && point.simulation.programs().is_some() {
         columns.push(Column::occasional("failed operations", "ops_refused_count"));
     }
-    if point.entry.problem == "log"
-        && !serde_json::json!(point.simulation.config())["empty_blocks"].is_null()
-    {
+    if point.entry.problem == "log" && point.setting(key::EMPTY_BLOCKS).is_some() {
         columns
             .insert(0, Column::occasional("block interval", Described::BLOCK_INTERVAL.metric.name));
     }

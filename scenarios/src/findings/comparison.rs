@@ -67,7 +67,7 @@ impl About {
         }));
         Some(Self {
             problem: first.entry.problem,
-            clients_on_network: first.entry.clients_on_network
+            clients_on_network: first.entry.traits.clients_on_network
                 || at(&first.resolved(), key::CLIENTS_AT.path).is_some_and(|at| at == "network"),
             survives,
             settings: first.resolved.clone(),

@@ -162,11 +162,11 @@ fn changes(own: &Point, other: &Point) -> Changes {
     let shared =
         open.iter().filter(|path| path.starts_with("protocol.") && other_open.contains(path));
     let mut pairs = Vec::from_iter(shared.map(|path| [path.clone(), path.clone()]));
-    let timeout = |point: &Point, resolved: &Json, open: &[String]| {
-        let all = timeouts(point.entry, &resolved[key::PROTOCOL.path]).into_iter();
+    let timeout = |point: &Point, open: &[String]| {
+        let all = timeouts(point).into_iter();
         all.map(|(key, _)| format!("protocol.{key}")).find(|path| open.contains(path))
     };
-    if let Some(pair) = timeout(own, &ours, &open).zip(timeout(other, &theirs, &other_open))
+    if let Some(pair) = timeout(own, &open).zip(timeout(other, &other_open))
         && fault_free::has_faults(own)
         && pairs.iter().all(|[path, _]| *path != pair.0)
     {

@@ -4,7 +4,6 @@ use protocols::problem::decision::DECIDED_OPTION;
 use records::aggregate::Aggregate;
 use reports::stats::CensoredSample;
 use reports::stats::Observation;
-use serde_json::json;
 use sim_core::fault::FaultKind::{
     Corrupt, DiskCorrupt, DiskLie, OneWay, Partition, Rollback, Wipe,
 };
@@ -41,8 +40,7 @@ pub(super) const SPLIT_VIEWS: Harm = Harm::new(
 /// metric are harmless under other settings.
 pub(super) fn of_settings(point: &Point) -> Option<&'static Harm> {
     if point.entry.name == "voting" && point.answers.is_none() {
-        let config = json!(point.simulation.config());
-        return config["rule"].as_str()?.contains("veto(").then_some(&MISSED_VETO);
+        return point.setting(key::RULE)?.contains("veto(").then_some(&MISSED_VETO);
     }
     if point.measures(Described::ABANDONED_CALLS.metric.name) && point.has(key::CALL_RETRIES) {
         return Some(&ABANDONED);

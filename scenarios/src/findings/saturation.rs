@@ -3,7 +3,6 @@
 use records::aggregate::Aggregate;
 use reports::stats::CensoredSample;
 use serde::Serialize;
-use serde_json::json;
 use sim_core::meaning::{Described, steady};
 use sim_core::outcome::{Metrics, Verdict};
 
@@ -85,7 +84,7 @@ impl LimitingTimeout {
 }
 
 fn timeout_settings(point: &Point) -> String {
-    let all = timeouts(point.entry, &json!(point.simulation.config()));
+    let all = timeouts(point);
     Vec::from_iter(all.iter().map(|(key, time)| format!("{key}={time}"))).join(" ")
 }
 

@@ -1,31 +1,25 @@
-//! Recorded histories: which client asked for what, when it was answered, and whether a sequential
-//! object could have answered so.
+//! Reads recorded histories: which client asked for what, and when it was answered.
 
-pub(crate) mod value;
-pub(crate) mod model;
+mod edn;
 pub(crate) mod events;
 #[cfg(feature = "command-line")]
 pub(crate) mod transactions;
-mod anomaly;
-mod witness;
 #[cfg(feature = "command-line")]
 pub(crate) mod choice;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use protocols::histories::{Asked, Call, Model, Value, Verb, lock_step};
 use sim_core::linearizability::{CallOutcome, Operation};
 
-use self::anomaly::Anomaly;
 use self::events::Exchange;
-use self::model::{Call, Model, Verb};
-use self::value::Value;
 use crate::formats::input::Input;
 
 /// An operation of a history, with where it stands in its file.
 #[derive(Clone, Debug)]
 pub(crate) struct Recorded {
     /// What the search needs. Times are places in the file, whose order is that of events.
-    pub operation: Operation<Call, Value>,
+    pub operation: Asked,
     /// The line of its invocation, and that of its end.
     pub lines: (usize, Option<usize>),
 }
@@ -57,7 +51,7 @@ pub(crate) fn operations(
     let (mut history, mut first_argument) = (Vec::new(), None);
     for Exchange { lines, invoked, ended, outcome, request, response, .. } in exchanges {
         let name = request.field("f").name().unwrap_or_default();
-        if let Some(value) = model::lock_step(name) {
+        if let Some(value) = lock_step(name) {
             // Jepsen's tests also write the owner or a fencing token there.
             let (key, argument) = of(request);
             if key == Value::Nil
@@ -170,80 +164,5 @@ fn keyed(key: Value, value: Value, has_keys: bool) -> (Value, Value) {
             (pair.pop().unwrap_or(Value::Nil), value)
         }
         value => (key, value),
-    }
-}
-
-/// What a search found.
-pub(crate) enum Found {
-    /// A sequential object could have answered so.
-    Linearizable,
-    /// None could: the places of as few operations as show it.
-    Violation(Vec<usize>),
-    /// The search ended before it knew.
-    Inconclusive,
-}
-
-/// The places of the operations on each key, in the order of their invocations.
-fn by_key(history: &[Recorded]) -> Vec<Vec<usize>> {
-    let mut by_key: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
-    for (place, it) in history.iter().enumerate() {
-        by_key.entry(&it.operation.call.key).or_default().push(place);
-    }
-    let mut all: Vec<Vec<usize>> = by_key.into_values().collect();
-    for places in &mut all {
-        places.sort_by_key(|place| history[*place].operation.invoked);
-    }
-    all
-}
-
-/// The first element that is lost, duplicated or invented.
-pub(crate) fn anomaly(history: &[Recorded], model: Model) -> Option<Anomaly> {
-    by_key(history).into_iter().find_map(|places| {
-        let operations: Vec<_> = places.iter().map(|place| &history[*place].operation).collect();
-        let found = anomaly::find(model, &operations)?;
-        Some(Anomaly { places: found.places.iter().map(|at| places[*at]).collect(), ..found })
-    })
-}
-
-/// The states of each key's first search, and the factor by which each further round raises them. The earlier rounds
-/// together cost a seventh of the last.
-const FIRST_STATES: usize = 20_000;
-const GROWTH: usize = 8;
-
-/// The same. All keys are tried on a small budget before it is raised, so that a hard one hides no easy violation.
-/// `on_round` is told the number of undecided keys and their budget, from the second round on.
-pub(crate) fn judge_in_rounds(
-    history: &[Recorded],
-    model: Model,
-    states: usize,
-    on_round: &dyn Fn(usize, usize),
-) -> Found {
-    if let Some(anomaly) = anomaly(history, model) {
-        return Found::Violation(anomaly.places);
-    }
-    let (mut open, mut budget) = (by_key(history), states.min(FIRST_STATES));
-    loop {
-        let mut undecided = Vec::new();
-        for places in open {
-            let operations = places.iter().map(|place| &history[*place].operation).collect();
-            match witness::Object::new(model, operations).judge_within(budget, states) {
-                Found::Violation(part) => {
-                    return Found::Violation(part.iter().map(|at| places[*at]).collect());
-                }
-                Found::Inconclusive => undecided.push(places),
-                Found::Linearizable => {}
-            }
-        }
-        if undecided.is_empty() {
-            return Found::Linearizable;
-        }
-        if budget == states {
-            return Found::Inconclusive;
-        }
-        // A single key hides nothing.
-        budget =
-            if undecided.len() == 1 { states } else { states.min(budget.saturating_mul(GROWTH)) };
-        on_round(undecided.len(), budget);
-        open = undecided;
     }
 }

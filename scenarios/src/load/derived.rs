@@ -332,7 +332,7 @@ impl Derivation<'_> {
         }
         self.assume("cost.receive", json!("20us"), "20 µs CPU per message", USUAL);
         // Where clients are no nodes, a request is no message, and would cost nothing.
-        if !self.entry.clients_on_network
+        if !self.entry.traits.clients_on_network
             && let Some(cost) = self.read::<Duration>("cost.receive")
         {
             self.assume("cost.request", json!(cost), "", "as any message");

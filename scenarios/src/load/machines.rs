@@ -1,8 +1,4 @@
 //! Scenarios that list machines: how their keys become a protocol, and what follows from them.
-//!
-//! Only the program `synod` has that protocol. It [installs](install) it, so this library names no tracer.
-
-use std::sync::OnceLock;
 
 use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
@@ -79,15 +75,12 @@ const CLIENTS: u32 = 3;
 const PATIENCE: u64 = 20;
 const LAST_ROUND: u64 = 4;
 
-static INSTALLED: OnceLock<&'static Entry> = OnceLock::new();
-
-/// Lets scenarios of this program list machines.
-pub fn install(entry: &'static Entry) {
-    INSTALLED.get_or_init(|| entry);
-}
-
+/// Their protocol, if this program has it.
 pub(crate) fn entry() -> Option<&'static Entry> {
-    INSTALLED.get().copied()
+    cfg_select! {
+        feature = "machines" => Some(machines::entry()),
+        _ => None,
+    }
 }
 
 pub(crate) fn is_listed_in(root: &Settings) -> bool {

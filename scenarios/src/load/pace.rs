@@ -6,6 +6,7 @@ use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
 use crate::load::own_keys::schemas;
+use crate::load::point::Point;
 
 /// What the schema of a setting says that has to outlast a round trip: `true`, or `fits` if a shorter one does
 /// no harm that a user has to be told of.
@@ -61,7 +62,8 @@ pub(crate) fn is_timeout(entry: &Entry, key: &str) -> bool {
 
 /// Those settings of a protocol that are timeouts, with their values.
 #[cfg(feature = "command-line")]
-pub(crate) fn timeouts(entry: &Entry, config: &serde_json::Value) -> Vec<(String, DurationRange)> {
+pub(crate) fn timeouts(point: &Point) -> Vec<(String, DurationRange)> {
+    let (entry, config) = (point.entry, crate::base::key::protocol_of(point.simulation.as_ref()));
     let mut all = Vec::new();
     for key in schemas(entry).keys().filter(|key| is_timeout(entry, key)) {
         if let Some(Ok(range)) = config[key].as_str().map(str::parse) {

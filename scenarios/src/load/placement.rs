@@ -12,7 +12,6 @@ use sim_core::workload::{ClientsAt, Retry};
 
 use crate::base::document::{items_at, text_of};
 use crate::base::key;
-use crate::base::registry;
 use crate::base::values::plain;
 use crate::load::derived::{Assumed, DEFAULT};
 
@@ -43,7 +42,7 @@ pub(crate) fn default(root: &Settings, entry: &Entry) -> Option<(&'static str, &
     }
     let is_compared = !items_at(root, key::COMPARED.path).is_empty()
         && ["kv", "register"].contains(&entry.problem)
-        && !registry::has_controller(entry);
+        && !entry.traits.has_controller;
     (ANSWER_ON_BOTH_SIDES.contains(&entry.name) || is_compared)
         .then_some(("beside-nodes", "clients beside the nodes"))
 }

@@ -199,7 +199,7 @@ impl Point {
 
     /// Whether its workers hold a lock, and execute no jobs.
     pub(crate) fn is_lock(&self) -> bool {
-        self.entry.problem == "work" && json!(self.simulation.config())["lock"] == true
+        self.entry.problem == "work" && self.setting(key::LOCK) == Some(true)
     }
 
     /// Whether its outage is one of its results: that of a service, or of a lock.
@@ -234,7 +234,7 @@ impl Point {
 
     /// The nodes that have a voter of its controller beside them.
     pub(crate) fn voters(&self) -> Vec<sim_core::id::NodeId> {
-        match json!(self.simulation.config())["voters"].take() {
+        match self.setting(key::PROTOCOL_VOTERS).unwrap_or_default() {
             rule if rule == "beside-nodes" => self.simulation.setup().cluster().nodes().collect(),
             listed => serde_json::from_value(listed).unwrap_or_default(),
         }
@@ -295,6 +295,16 @@ impl Point {
     /// The value that a key has in its runs, be it written or a default.
     pub(crate) fn get<T: serde::de::DeserializeOwned>(&self, key: Key<T>) -> Option<T> {
         key.of(&self.resolved())
+    }
+
+    /// The same for a key of `[protocol]`, at less cost.
+    pub(crate) fn setting<T: serde::de::DeserializeOwned>(&self, key: Key<T>) -> Option<T> {
+        key.in_protocol(self.simulation.as_ref())
+    }
+
+    /// Whether the key of `[protocol]` with this name has one of these values.
+    pub(crate) fn is_one_of(&self, name: &str, values: &[Json]) -> bool {
+        values.contains(&key::protocol_of(self.simulation.as_ref())[name])
     }
 
     /// Whether its document has a key.

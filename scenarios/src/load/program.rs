@@ -132,8 +132,7 @@ pub(crate) fn protocol_of(root: &Settings) -> Result<&'static Entry, Diagnostic>
     };
     if word == MACHINES && !names.contains(&MACHINES) {
         let error = || Diagnostic::new("E0108", "this program cannot run machines", kind.origin);
-        return machines::entry()
-            .ok_or_else(|| error().label("they need `synod`, built with the feature `machines`"));
+        return machines::entry().ok_or_else(|| error().label("they need the feature `machines`"));
     }
     let program = || if word == PROGRAM { entry(table) } else { None };
     registry::entries().iter().find(|entry| entry.name == word).or_else(program).ok_or_else(|| {

@@ -19,6 +19,7 @@ use sim_core::time::{Duration, DurationRange, Time};
 use super::capacity::{self, at_rate};
 use super::settling::{Needs, Settling, Shown};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::load::curve::{
     LOWEST_RATE, REASON, Search, TimeoutChange, WHOLE_RATES, operations, rounded, time_of_operation,
@@ -144,7 +145,7 @@ pub(crate) fn search(
     let bounds = [1, setup.nodes].map(|nodes| CLEARLY_MORE * of_leader * f64::from(nodes));
 
     // A request takes a few blocks, so a small batch may bound the rate long before.
-    let of_batch = json!(point.simulation.config())["batch"].as_f64().map(|it| 4.0 * it / latency);
+    let of_batch = point.setting(key::BATCH).map(|it| 4.0 * it as f64 / latency);
     let highest = round((MOST_OPERATIONS * trials.batch / trials.shortest_trial()).min(1e9), 2);
     let first = bounds[0].min(of_batch.unwrap_or(f64::INFINITY));
     let Range { carried, beyond } = trials.narrow(first, bounds, highest)?;
@@ -277,7 +278,7 @@ impl Trials<'_> {
         };
 
         let (mut longer, mut shorter) = (Vec::new(), Vec::new());
-        for (key, range) in timeouts(point.entry, &json!(point.simulation.config())) {
+        for (key, range) in timeouts(point) {
             let path = format!("protocol.{key}");
             let in_halves = |halves: u64| {
                 let [min, max] = [range.min, range.max]

@@ -27,7 +27,7 @@ mod kafka;
 mod patroni;
 mod sentinel;
 
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::settings::Settings;
 use sim_core::simulation::{Entry, Simulation};
@@ -44,6 +44,7 @@ use self::rules::{Breaches, Follower, Followers, Remark, Sources};
 use self::runs::Runs;
 use self::trials::Trials;
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::base::numbers::spoken;
 use crate::base::values::text;
 use crate::formats::configuration::Node;
@@ -159,7 +160,7 @@ impl System {
     /// What it would refuse or do otherwise with the settings of a protocol, each with its key.
     pub(crate) fn breaches(&self, simulation: &dyn Simulation) -> Vec<(&'static str, String)> {
         let Some(bounds) = self.bounds else { return Vec::new() };
-        let (protocol, mut breaches) = (json!(simulation.config()), Breaches::default());
+        let (protocol, mut breaches) = (key::protocol_of(simulation), Breaches::default());
         bounds(&protocol, &mut breaches);
 
         for (key, words) in &mut breaches.0 {
@@ -248,7 +249,7 @@ impl System {
 
     /// The client and the start-up time, each with its path, as far as these faults depend on them.
     pub(crate) fn assumptions(&self, simulation: &dyn Simulation) -> Vec<(&'static str, String)> {
-        let (protocol, faults) = (json!(simulation.config()), &simulation.setup().faults);
+        let (protocol, faults) = (key::protocol_of(simulation), &simulation.setup().faults);
         let time = |key: &str| Some(spoken(rules::shortest(&protocol[key])?.as_millis_f64()));
         let restarts = |spec: &FaultSpec| match spec.fault {
             Fault::Crash { .. } => spec.lasts.is_some(),

@@ -2,7 +2,7 @@
 
 use records::aggregate::Aggregate;
 use records::outage;
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 use sim_core::fault::{Fault, FaultSpec};
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::setup::region_of;
@@ -12,6 +12,7 @@ use sim_core::time::Duration;
 
 use super::rules::shortest;
 use super::server_file::ServerFile;
+use crate::base::key;
 
 #[derive(Clone)]
 pub(crate) struct Runs<'a> {
@@ -57,7 +58,7 @@ impl<'a> Runs<'a> {
         file: &'a ServerFile,
         aggregate: Option<&Aggregate>,
     ) -> Self {
-        let protocol = json!(simulation.config());
+        let protocol = key::protocol_of(simulation);
         let mut runs = Self {
             simulation,
             protocol,
@@ -208,7 +209,9 @@ pub(crate) fn resolve<'a>(
 ) -> (Vec<NodeId>, usize) {
     let setup = simulation.setup();
     let (regions, size) = (&setup.network.regions, setup.nodes as usize);
-    let leader = NodeId(json!(simulation.config())["first_leader"].as_u64().unwrap_or(0) as u32);
+    let leader =
+        NodeId(key::FIRST_LEADER.in_protocol(simulation).and_then(|it| it.as_u64()).unwrap_or(0)
+            as u32);
 
     let (mut named, mut drawn) = (Vec::new(), 0);
     for target in targets {

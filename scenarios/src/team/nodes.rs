@@ -29,7 +29,7 @@ pub(super) fn seat_services(root: &mut Settings, entry: &Entry) {
 /// Replaces the name of a controller. It follows the replicas, so their number is settled here.
 pub(super) fn seat_controller(case: &mut Case<'_>, entry: &Entry) {
     const USUAL_COPIES: usize = 3;
-    if !crate::base::registry::has_controller(entry) {
+    if !entry.traits.has_controller {
         return;
     }
     let copies = match case.root.at("network.regions").map(|it| &it.value) {

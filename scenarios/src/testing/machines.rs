@@ -5,7 +5,6 @@ use std::io::Write as _;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use serde_json::json;
 use sim_core::machine::Programs;
 use sim_core::progress::Probe;
 use sim_core::time::Duration;
@@ -119,7 +118,7 @@ pub(crate) fn style(point: &Point, whole: &str) -> Style<'static> {
     Style {
         is_of_machines: true,
         has_job: programs(point).incident_kinds().is_some(),
-        has_clients: json!(point.simulation.config())["client"].is_object(),
+        has_clients: programs(point).has_clients(),
         names: point.names(),
         whole: whole.to_owned(),
         causes: CAUSES.to_owned(),
@@ -132,15 +131,14 @@ fn task(
     options: &Options<'_>,
 ) -> Result<(Task, Option<Vec<&'static str>>), Error> {
     let point = &scenario.points[0];
-    let search = json!(point.simulation.config())["search"].take();
+    let search = programs(point).search();
     let invalid =
         |text: String| Error::Invalid(format!("error: {}: {text}", clean(&scenario.shown)));
-    let texts = |key: &str| serde_json::from_value::<Vec<String>>(search[key].clone()).ok();
 
     let mut task = Task::new(point.entry);
     task.name = clean(&scenario.name);
     task.folder = Path::new(&scenario.shown).with_extension(KEPT);
-    task.known = texts("known").unwrap_or_default();
+    task.known = search.known.unwrap_or_default();
     if task.known.iter().any(|text| text.trim().is_empty()) {
         return Err(invalid(
             "an empty text in `search.known` would mark every failure as known".to_owned(),
@@ -159,7 +157,7 @@ fn task(
         None => (0, written_runs(point).or(has_job.then_some(RUNS_OF_A_JOB))),
     };
 
-    let named = texts("faults");
+    let named = search.faults;
     let all = match programs(point).incident_kinds() {
         Some(kinds) => kinds.to_vec(),
         None => Vec::from_iter(Policy::of(point.entry).names()),
@@ -179,7 +177,7 @@ fn task(
 
 /// The number of runs that a file of machines gives its search.
 pub(crate) fn written_runs(point: &Point) -> Option<u64> {
-    json!(point.simulation.config())["search"]["runs"].as_u64()
+    point.simulation.programs()?.search().runs
 }
 
 /// Replays the kept cases of a file, searches, and keeps what fails. It runs on the threads of the caller's pool.

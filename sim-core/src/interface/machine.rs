@@ -9,8 +9,11 @@ mod line;
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
 pub use self::evidence::{Doubt, Evidence, Goal};
-pub use self::line::{Act, DiskLoss, FileCall, Line, Segment};
+pub use self::line::{Act, DiskLoss, FileCall, Line, Segment, Stage};
 use crate::values::id::NodeId;
 use crate::values::time::Time;
 
@@ -57,7 +60,13 @@ pub trait Programs: Send + Sync {
     /// Returns the nodes that the operations of its clients may name.
     fn asked(&self) -> Vec<NodeId>;
 
-    /// Returns whether those operations name keys, so that the outage of each key is known.
+    /// Returns whether it has clients.
+    fn has_clients(&self) -> bool;
+
+    /// Returns what its file says of its search.
+    fn search(&self) -> SearchKeys;
+
+    /// Returns whether their operations name keys, so that the outage of each key is known.
     fn has_keys(&self) -> bool;
 
     /// Allows this process to execute them, and checks that it can. Until then a run only fails, so that no command
@@ -97,19 +106,16 @@ pub trait Programs: Send + Sync {
     fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<serde_json::Value>>;
 }
 
-/// Checks a history in Jepsen's JSON against the model or the level of isolation with this name.
+/// The search of `synod test`.
 #[doc(hidden)]
-pub type Judge = fn(history: &str, model: &str) -> Judged;
-
-/// The result of a [`Judge`].
-#[doc(hidden)]
-#[derive(Clone, PartialEq, Eq, Debug)]
-#[non_exhaustive]
-pub enum Judged {
-    /// A correct object could have given all answers.
-    Holds,
-    /// The search ended before it knew.
-    Undecided,
-    /// The reason, and the lines on which the operations begin that show it.
-    Violated(String, Vec<usize>),
+#[derive(Clone, Default, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "MachineSearch")]
+pub struct SearchKeys {
+    /// Number of runs, in place of the budget of work.
+    pub runs: Option<u64>,
+    /// Kinds of fault that are drawn, such as `["crash", "partition"]`.
+    pub faults: Option<Vec<String>>,
+    /// The search goes on past each failure that has one of these texts in its message or its story.
+    pub known: Option<Vec<String>>,
 }

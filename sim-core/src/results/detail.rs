@@ -54,6 +54,8 @@ pub enum Detail {
         property: &'static str,
         /// What its checker has seen.
         witness: String,
+        /// The [operations](crate::machine::Act::Operation) of real programs that show it.
+        cited: Vec<usize>,
     },
 }
 
@@ -204,7 +206,7 @@ impl fmt::Display for Detail {
             Self::Lost(lost) => lost.fmt(f),
             Self::Lie => f.write_str("lies"),
             Self::Corrupted => f.write_str("corrupted in transit"),
-            Self::Violation { property, witness } => write!(f, "{property}: {witness}"),
+            Self::Violation { property, witness, .. } => write!(f, "{property}: {witness}"),
         }
     }
 }

@@ -18,6 +18,7 @@ use crate::interface::machine::Programs;
 use crate::interface::message::{Message as _, Record as _};
 use crate::interface::problem::{Problem, Promise};
 use crate::interface::process::Process;
+use crate::interface::protocol::Traits;
 use crate::interface::protocol::{Contract, History, Mutant, Preset, Protocol};
 use crate::interface::rising::RisingNumber;
 use crate::interface::workload::{GivenOperation, Pace, Workload};
@@ -178,8 +179,8 @@ pub struct Entry {
     pub presets: &'static [Preset],
     /// The coverage marks: states that some run should reach.
     pub marks: &'static [CoverageMark],
-    /// Whether clients are nodes on the network; otherwise each sits at its node.
-    pub clients_on_network: bool,
+    /// The facts that no configuration changes.
+    pub traits: Traits,
     /// Schemas of its own keys, beside `kind`, `nodes`, `mutant`, `like` and the general keys of the
     /// workload.
     pub keys: Keys,
@@ -213,12 +214,9 @@ impl Entry {
             mutants: P::MUTANTS,
             presets: P::PRESETS,
             marks: P::MARKS,
-            clients_on_network: P::TRAITS.clients_on_network,
+            traits: P::TRAITS,
             keys: |generator| {
                 let mut config = P::Config::json_schema(generator);
-                if P::TRAITS.has_controller {
-                    config.insert("x-controller".to_owned(), true.into());
-                }
                 let mut load = <P::Problem as Problem>::Load::json_schema(generator);
                 for part in Groups::default().parts(P::Problem::GROUPS) {
                     add_properties(&mut load, part.schema(generator));

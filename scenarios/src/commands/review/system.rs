@@ -287,7 +287,7 @@ impl<'a> System<'a> {
         let calm = Request { failures: Vec::new(), ..request.clone() };
         let (_, scenario) = self.design(layout.clone(), &calm, None)?;
         let point = &scenario.points[0];
-        for (_, timeout) in pace::timeouts(point.entry, &point.resolved()[key::PROTOCOL.path]) {
+        for (_, timeout) in pace::timeouts(point) {
             request.cut = request.cut.max(timeout.max.saturating_add(timeout.max));
         }
         for limit in [request.rto, request.rpo].into_iter().flatten() {

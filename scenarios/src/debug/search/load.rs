@@ -67,7 +67,7 @@ impl Base<'_> {
             load.extend(dice.one_in(3).then(|| ("asks", json!("any"))));
             load.extend(dice.one_in(4).then(|| ("timeout", time(part(workload.timeout, 4)))));
             load.extend(
-                (dice.one_in(4) && !self.point.entry.clients_on_network)
+                (dice.one_in(4) && !self.point.entry.traits.clients_on_network)
                     .then(|| ("clients_at", json!("node"))),
             );
         }

@@ -163,7 +163,7 @@ impl Shrinker<'_> {
             return true;
         }
         let Some(point) = self.build(&case.document) else { return true };
-        if point.entry.clients_on_network
+        if point.entry.traits.clients_on_network
             || point.simulation.workload().clients_at != ClientsAt::Node
         {
             return true;

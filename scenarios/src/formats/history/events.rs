@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use protocols::histories::Value;
 use sim_core::linearizability::CallOutcome;
 use sim_core::time::Time;
 
 use super::Wrong;
-use super::value::{Reader, Value};
+use super::edn::Reader;
 use crate::formats::input::{Format, Input, MOST_LINES, is_comment};
 
 /// Events with their lines.

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use protocols::histories::{Numbers, Value};
 use sim_core::linearizability::CallOutcome;
 use sim_core::transactions::{Step, Transaction};
 
 use super::Wrong;
 use super::events::Exchange;
-use super::value::{Numbers, Value};
 
 impl Exchange {
     pub(crate) fn is_transaction(&self) -> bool {

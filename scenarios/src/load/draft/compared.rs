@@ -69,7 +69,7 @@ pub(super) fn match_sides(draft: &mut Draft<Context>) -> Step {
         if entry.properties.contains(&NO_LOST_WRITE) {
             draft.set_default("check", &json!([NO_LOST_WRITE]));
         }
-        let is_long = registry::has_controller(entry) && draft.root.at("protocol.like").is_some();
+        let is_long = entry.traits.has_controller && draft.root.at("protocol.like").is_some();
         set_load(draft, &own, if is_long { RATE_OF_LONG_RUNS } else { RATE });
     }
     Ok(())

@@ -11,7 +11,6 @@ use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{entry_mut, items_at};
 use crate::base::key;
 use crate::base::numbers::spoken;
-use crate::base::registry::has_controller;
 use crate::base::values::{plain, section};
 use crate::load::curve;
 use crate::load::derived::{self, Assumed, Derived, Timing};
@@ -137,7 +136,7 @@ pub(super) fn apply_preset(draft: &mut Draft<Context>) -> Step {
     }
     let is_paced = |key| draft.root.get("workload").is_some_and(|it| it.get(key).is_some());
     if draft.context.derived.system.is_some()
-        && has_controller(entry)
+        && entry.traits.has_controller
         && !["think", "thinking", "operations"].into_iter().any(is_paced)
     {
         draft.assume("workload.rate", &json!(RATE_OF_LONG_RUNS), "");

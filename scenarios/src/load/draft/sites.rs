@@ -14,7 +14,6 @@ use crate::base::document::{items, items_at, read_at, take_at, text_of};
 use crate::base::key;
 use crate::base::names;
 use crate::base::numbers::spoken;
-use crate::base::registry::has_controller;
 use crate::base::values::{plain, set, text};
 use crate::load::own_keys::schemas;
 use crate::load::phrase::OUTAGE;
@@ -49,7 +48,7 @@ fn has_key(draft: &Draft<Context>, key: &str) -> bool {
     draft
         .context
         .entry
-        .is_some_and(|entry| has_controller(entry) && schemas(entry).contains_key(key))
+        .is_some_and(|entry| entry.traits.has_controller && schemas(entry).contains_key(key))
 }
 
 /// Sets the number of nodes that a layout or a server's file implies. Teams and presets need it before [`deploy`].

@@ -56,7 +56,7 @@ impl SideSettings {
         }
         let [protocol, nodes] = [key::KIND.at(settings), key::NODES.at(settings)].map(text);
         // Clients that are part of the protocol choose their nodes themselves.
-        if crate::load::point::entry(&protocol).is_some_and(|entry| entry.clients_on_network)
+        if crate::load::point::entry(&protocol).is_some_and(|entry| entry.traits.clients_on_network)
             && !notable.contains(key::RETRY.path)
         {
             values.remove(key::RETRY.path);

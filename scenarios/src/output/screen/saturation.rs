@@ -135,12 +135,12 @@ fn model(point: &Point) -> Vec<String> {
     }
     let mut own = Vec::from_iter(point.simulation.facts().signing);
     if schemas(point.entry).contains_key("submit") {
-        let config = json!(point.simulation.config());
-        own.push(if config["mempool"] == "shared" {
+        let mempool = point.setting(key::MEMPOOL).unwrap_or_default();
+        own.push(if mempool == "shared" {
             "clients submit to one replica, which spreads their requests"
-        } else if config["mempool"] == "digests" {
+        } else if mempool == "digests" {
             "clients submit to all replicas, and proposals carry digests"
-        } else if config["submit"] == "one" {
+        } else if point.setting(key::SUBMIT).is_some_and(|it| it == "one") {
             "clients submit to one replica"
         } else {
             "clients submit to all replicas"

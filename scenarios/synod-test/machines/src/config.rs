@@ -8,7 +8,6 @@ use crate::cluster::Variables;
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-#[schemars(extend("x-hosted" = true))]
 pub struct Config {
     /// Resolution of timers with neither interception nor `tokio_unstable`.
     pub(crate) tick: Duration,

@@ -11,7 +11,7 @@ use sim_core::detail::Detail;
 use sim_core::gauge::{Gauge, Measure, Metric, Reading};
 use sim_core::history::Entry;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
-use sim_core::machine::{self, Act};
+use sim_core::machine::{self, Act, Stage};
 use sim_core::meaning::{self, About, Described, meanings, metrics};
 use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise};
 use sim_core::progress::Probe;
@@ -158,8 +158,8 @@ pub enum Note {
     Fulfils(Duty, NodeId),
     /// An operation has ended, and given no service.
     Failed,
-    /// A line of the story of a client that is a program.
-    Operation(String, Meaning),
+    /// A line of the story of a client that is a program, with the place of its operation in the history.
+    Operation(String, Meaning, Uncompared<(usize, Stage)>),
     /// An assertion of a program is violated.
     Assertion(String),
     /// A property of a job has been checked, and is violated if there is a witness.
@@ -198,7 +198,10 @@ impl Note {
             Self::Failure(text) => {
                 Act::Other(format!("fails: {}", text.lines().next().unwrap_or_default()))
             }
-            Self::Operation(words, _) | Self::Assertion(words) => Act::Other(words.clone()),
+            Self::Operation(words, _, Uncompared((number, stage))) => {
+                Act::Operation(*number, *stage, words.clone())
+            }
+            Self::Assertion(words) => Act::Other(words.clone()),
         };
         act.into()
     }

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use crate::values::id::NodeId;
+
 /// Something that a node does beside its messages and timers.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Line {
@@ -30,6 +32,8 @@ pub enum Act {
     Resets(String, String),
     /// What a power failure has taken from its disk.
     Loses(DiskLoss),
+    /// A client begins or ends the operation with this place in the history, in words.
+    Operation(usize, Stage, String),
     /// A closure begins the operation with this number.
     Begins(u64),
     /// A fault sends it a signal, such as `SIGTERM`.
@@ -42,6 +46,19 @@ pub enum Act {
     StopsWaiting,
     /// It tells a checker of its duties. Only that needs to know.
     ReportsDuty,
+}
+
+/// How far an operation of a client has come.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Stage {
+    /// The client asks this host.
+    Asked(NodeId),
+    /// It has succeeded.
+    Succeeded,
+    /// It has failed, and certainly had no effect.
+    Failed,
+    /// It has failed, and may have had an effect.
+    Unknown,
 }
 
 /// A call on a file.
@@ -113,6 +130,7 @@ impl Line {
         let mut texts = Vec::from_iter(&mut self.process);
         match &mut self.act {
             Act::Other(text)
+            | Act::Operation(.., text)
             | Act::Prints(text)
             | Act::SendsPart(text, _)
             | Act::Signalled(text)
@@ -196,7 +214,7 @@ impl fmt::Display for Line {
 impl fmt::Display for Act {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Other(words) => f.write_str(words),
+            Self::Other(words) | Self::Operation(.., words) => f.write_str(words),
             Self::Prints(text) => write!(f, "prints: {text}"),
             Self::File(path, call) => call.write(path, f),
             Self::SyncsDisk => f.write_str("has synced its whole disk"),

@@ -238,6 +238,7 @@ impl World<'_> {
             self.step(StepKind::Violation, None, || Detail::Violation {
                 property: breach.property,
                 witness: breach.witness.clone(),
+                cited: Vec::new(),
             });
         }
         let measured = self.measured.take().expect("they were taken at the end");

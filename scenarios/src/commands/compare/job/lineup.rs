@@ -284,8 +284,7 @@ impl Lineup {
 
     /// For how long an orchestrator waits: by default until the first whole second that leaves room for the slowest call.
     pub(super) fn deadline(&self) -> Duration {
-        let config = json!(self.point.simulation.config());
-        if let Ok(own) = serde_json::from_value(config["deadline"].clone()) {
+        if let Some(own) = self.point.setting(key::DEADLINE) {
             return own;
         }
         let slowest =
@@ -331,9 +330,7 @@ impl Lineup {
     /// that thinks for minutes.
     pub(super) fn slow_heartbeat(&self) -> Option<Duration> {
         const BEATS_PER_CALL: u64 = 100;
-        let usual: Duration =
-            serde_json::from_value(json!(self.point.simulation.config())["heartbeat"].take())
-                .ok()?;
+        let usual = self.point.setting(key::HEARTBEAT)?;
         Some(Duration::from_nanos(self.slowest_call().as_nanos() / BEATS_PER_CALL))
             .filter(|beat| *beat > usual)
     }

@@ -5,9 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value as Json;
-use sim_core::checker::Witness;
 use sim_core::time::Time;
 
+use super::anomaly::Anomaly;
 use super::history::Operation;
 use super::keys::{Client, Delivery};
 use super::workload::{Answer, Request};
@@ -37,14 +37,6 @@ struct Found<'a> {
     by: &'a Operation,
     end: Time,
     values: Vec<i64>,
-}
-
-fn witness(sentence: &str, operations: &[&Operation]) -> Witness {
-    let mut text = sentence.to_owned();
-    for operation in operations {
-        text += &format!("\n    {}", operation.quote());
-    }
-    text
 }
 
 fn writes(operations: &[Operation]) -> BTreeMap<i64, &Operation> {
@@ -81,35 +73,38 @@ fn findings(operations: &[Operation]) -> Vec<Found<'_>> {
 }
 
 /// Each value that is found must come from a write that may have taken effect by then.
-fn check_origins(writes: &BTreeMap<i64, &Operation>, all: &[Found<'_>]) -> Result<(), Witness> {
+fn check_origins(writes: &BTreeMap<i64, &Operation>, all: &[Found<'_>]) -> Result<(), Anomaly> {
     for Found { by, end, values } in all {
         for value in values {
             match writes.get(value) {
                 Some(write) if matches!(write.end, Some((_, Answer::Fail(_)))) => {
                     let sentence = format!("{value} is there, although its write has failed");
-                    return Err(witness(&sentence, &[write, by]));
+                    return Err(Anomaly::new(sentence, &[write, by]));
                 }
                 Some(write) if write.began <= *end => {}
-                _ => return Err(witness(&format!("nobody has written {value}"), &[by])),
+                _ => return Err(Anomaly::new(format!("nobody has written {value}"), &[by])),
             }
         }
     }
     Ok(())
 }
 
-pub(super) fn check_set(operations: &[Operation], allows_stale: bool) -> Result<(), Witness> {
-    let reads = findings(operations);
-    check_origins(&writes(operations), &reads)?;
+pub(super) fn check_set(operations: &[Operation], allows_stale: bool) -> Result<(), Anomaly> {
+    let (writes, reads) = (writes(operations), findings(operations));
+    check_origins(&writes, &reads)?;
     for read in &reads {
         let mut seen = BTreeSet::new();
         if let Some(value) = read.values.iter().find(|value| !seen.insert(**value)) {
-            return Err(witness(&format!("a read has {value} twice"), &[read.by]));
+            return Err(Anomaly::new(
+                format!("a read has {value} twice"),
+                &[writes[value], read.by],
+            ));
         }
     }
 
     match stale_read(operations).filter(|_| !allows_stale) {
         Some((value, both)) => {
-            Err(witness(&format!("a read lacks {value}, which was there"), &both))
+            Err(Anomaly::new(format!("a read lacks {value}, which was there"), &both))
         }
         None => Ok(()),
     }
@@ -136,7 +131,7 @@ pub(super) fn stale_read(operations: &[Operation]) -> Option<(i64, [&Operation; 
 }
 
 /// A dequeue may find nothing at any time, as the poll of a broker does. The last round notices a value that never comes.
-pub(super) fn check_queue(operations: &[Operation], promise: Promise) -> Result<(), Witness> {
+pub(super) fn check_queue(operations: &[Operation], promise: Promise) -> Result<(), Anomaly> {
     let (writes, dequeues) = (writes(operations), findings(operations));
     check_origins(&writes, &dequeues)?;
 
@@ -148,7 +143,10 @@ pub(super) fn check_queue(operations: &[Operation], promise: Promise) -> Result<
         if let Some(first) = first_deliveries.get(&value) {
             if promise.is_once {
                 let advice = "If that is allowed, set client.delivery = \"at-least-once\"";
-                return Err(witness(&format!("{value} came out twice. {advice}"), &[*first, by]));
+                return Err(Anomaly::new(
+                    format!("{value} came out twice. {advice}"),
+                    &[writes[&value], *first, by],
+                ));
             }
             continue;
         }
@@ -163,7 +161,7 @@ pub(super) fn check_queue(operations: &[Operation], promise: Promise) -> Result<
         {
             let advice = "If that is allowed, set client.ordered = false";
             let sentence = format!("{value} came out after a later value. {advice}");
-            return Err(witness(&sentence, &[write, later_write, later_dequeue, by]));
+            return Err(Anomaly::new(sentence, &[write, later_write, later_dequeue, by]));
         }
 
         let pair = match newest.last() {
@@ -238,7 +236,14 @@ mod tests {
             };
             let (began, end) =
                 (Time::from_nanos(place * 2), Some((Time::from_nanos(place * 2 + 1), answer)));
-            operations.push(Operation { client: 0, host: String::new(), request, began, end });
+            operations.push(Operation {
+                number: operations.len(),
+                client: 0,
+                host: String::new(),
+                request,
+                began,
+                end,
+            });
         }
         operations
     }

@@ -7,6 +7,7 @@ use serde_json::{Value as Json, json};
 use sim_core::coverage::CoverageMark;
 use sim_core::digest::Digest;
 use sim_core::id::NodeId;
+use sim_core::machine::Stage;
 use sim_core::protocol::Context;
 use sim_core::time::{Duration, Time};
 
@@ -16,6 +17,7 @@ use super::keys::Routing;
 use super::last_round::LastRound;
 use super::workload::{Answer, Request};
 use super::{Cluster, commands};
+use crate::Uncompared;
 use crate::duties::Duty;
 use crate::operations::{Operations, calm_interval};
 use crate::problem::{Asked, Note};
@@ -149,11 +151,14 @@ impl Driver {
 
         let mut line = Json::Object(request.fields());
         (line["id"], line["host"]) = (json!(id), json!(host));
-        ctx.indicate(Note::Operation(format!("asks {host}: {request}"), Meaning::Nothing));
 
         let system = System::current();
+        let number = system.run().history.operations.len();
+        let stage = Uncompared((number, Stage::Asked(node)));
+        ctx.indicate(Note::Operation(format!("asks {host}: {request}"), Meaning::Nothing, stage));
+
         let began = ctx.elapsed();
-        let operation = Operation { client: self.client, host, request, began, end: None };
+        let operation = Operation { number, client: self.client, host, request, began, end: None };
         self.open = Some((purpose, node, system.run().history.begin(operation)));
         if self.has_commands() {
             ctx.set_timer(Timer::Answer, system.timescale());
@@ -271,9 +276,18 @@ impl Driver {
         }
 
         let now = ctx.elapsed();
+        let stage = match answer {
+            Answer::Ok(_) => Stage::Succeeded,
+            Answer::Fail(_) => Stage::Failed,
+            Answer::Info(_) => Stage::Unknown,
+        };
         system.run().history.end(place, answer, now);
         let outcome = system.run().history.operations[place].outcome();
-        ctx.indicate(Note::Operation(format!("{request} {outcome}"), meaning));
+        ctx.indicate(Note::Operation(
+            format!("{request} {outcome}"),
+            meaning,
+            Uncompared((place, stage)),
+        ));
         if meaning == Meaning::Acknowledged && now >= Time::ZERO + self.cluster.keys.start_up {
             ctx.announce(ACKNOWLEDGED);
         }
@@ -374,13 +388,12 @@ impl Driver {
         ctx.set_timer(Timer::LastRound, AT_ONCE);
 
         let history = &mut system.run().history;
-        let Operation { request, host, .. } = &history.operations[place];
+        let Operation { request, .. } = &history.operations[place];
         if *request == Request::Dequeue && !value.is_null() {
             return;
         }
         if *meaning == Meaning::Found && self.cluster.client().workload.is_read_back() {
-            let (missed, host) =
-                (history.missed_by(place, value, self.cluster.client()), host.clone());
+            let missed = history.missed_by(place, value, self.cluster.client());
             if !missed.is_empty()
                 && now < *round.lags_since.get_or_insert(now) + system.timescale() * LONGEST_LAG
             {
@@ -391,7 +404,7 @@ impl Driver {
                 *meaning = Meaning::Nothing;
                 return ctx.set_timer(Timer::LastRound, system.timescale() * 2);
             }
-            history.read_back(missed, &host);
+            history.read_back(missed, place);
             *meaning = Meaning::ReadBack;
         }
         round.tasks.pop_front();

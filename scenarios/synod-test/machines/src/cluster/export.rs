@@ -17,7 +17,7 @@ pub(super) fn write(system: &System, folder: &Path) -> io::Result<()> {
     let run = system.run();
     fs::create_dir_all(folder)?;
     if !run.history.operations.is_empty() {
-        fs::write(folder.join("history.jsonl"), masked(&run.history.text().0))?;
+        fs::write(folder.join("history.jsonl"), masked(&run.history.text()))?;
     }
 
     let mut logs = BTreeMap::from_iter(system.hosts().map(|host| (host, String::new())));

@@ -1,19 +1,18 @@
-//! The operations of a run, and the checks of the ready workloads. Registers and transactions are judged by the code of
-//! `synod check`.
+//! The operations of a run, and the checks of the ready workloads.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::OnceLock;
 
 use serde_json::{Value as Json, json};
 use sim_core::checker::{Checker, End, Witness};
 use sim_core::durability::NO_LOST_WRITE;
 use sim_core::history::Entry;
-use sim_core::machine::{Judge, Judged};
 use sim_core::time::Time;
 use sim_core::transactions::Isolation;
 
+use super::anomaly::{self, Anomaly};
 use super::collections::{self, DELIVERY, Promise, READS};
 use super::keys::{Client, Workload};
+use super::orders;
 use super::workload::{Answer, Request};
 use crate::System;
 use crate::invariant::{Invariant, note};
@@ -29,8 +28,6 @@ const FEW: usize = 24;
 const QUOTED: usize = 8;
 const QUOTED_WIDTH: usize = 120;
 
-pub(super) static JUDGE: OnceLock<Judge> = OnceLock::new();
-
 /// What a line of a client's story means to the checks.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Meaning {
@@ -44,6 +41,8 @@ pub enum Meaning {
 }
 
 pub(super) struct Operation {
+    /// Its place in the history.
+    pub(super) number: usize,
     pub(super) client: usize,
     pub(super) host: String,
     pub(super) request: Request,
@@ -52,7 +51,7 @@ pub(super) struct Operation {
 }
 
 impl Operation {
-    fn result(&self) -> Option<&Json> {
+    pub(super) fn result(&self) -> Option<&Json> {
         if let Some((_, Answer::Ok(value))) = &self.end { Some(value) } else { None }
     }
 
@@ -98,15 +97,17 @@ fn seconds(time: Time) -> f64 {
 pub(crate) struct History {
     pub(super) operations: Vec<Operation>,
     /// The place of an operation, when it begins and when it ends.
-    events: Vec<usize>,
+    pub(super) events: Vec<usize>,
     /// When each value was acknowledged.
     acknowledged: BTreeMap<u64, Time>,
     /// Whether some operation has found one of them.
     pub(super) has_observed: bool,
     /// Those that were not read back; `None` before that was tried.
     pub(super) lost: Option<BTreeMap<u64, Time>>,
-    /// The host at which the first of them were missed.
-    lost_at: String,
+    /// The operation that missed the first of them.
+    missed_by: usize,
+    /// The operations that show the violation of each property.
+    pub(super) cited: BTreeMap<&'static str, Vec<usize>>,
     pub(crate) is_set_up: bool,
     pub(super) is_last_round_over: bool,
 }
@@ -171,17 +172,17 @@ impl History {
         Some(format!("{} lacked {value} at {:.4} s", read.host, seconds(read.began)))
     }
 
-    pub(super) fn read_back(&mut self, missed: BTreeMap<u64, Time>, host: &str) {
+    pub(super) fn read_back(&mut self, missed: BTreeMap<u64, Time>, by: usize) {
         let lost = self.lost.get_or_insert_default();
         if lost.is_empty() {
-            host.clone_into(&mut self.lost_at);
+            self.missed_by = by;
         }
         lost.extend(missed);
     }
 
-    /// Jepsen's JSON, and the place of the operation on each line.
-    pub(super) fn text(&self) -> (String, Vec<usize>) {
-        let (mut text, mut places, mut begun) = (String::new(), Vec::new(), BTreeSet::new());
+    /// Jepsen's JSON.
+    pub(super) fn text(&self) -> String {
+        let (mut text, mut begun) = (String::new(), BTreeSet::new());
         let mut processes = BTreeMap::new();
         let clients = self.operations.iter().map(|it| it.client + 1).max().unwrap_or(0);
 
@@ -214,64 +215,58 @@ impl History {
             // As in Jepsen, a process whose operation may still take effect makes no other.
             *process += if kind == "info" { clients } else { 0 };
             text += &format!("{event}\n");
-            places.push(place);
         }
-        (text, places)
+        text
     }
 
-    /// Returns whether the check came to an end.
-    fn judge(&self, model: &str) -> Result<bool, Witness> {
-        let (text, places) = self.text();
-        match JUDGE.get().expect("the entry comes with it")(&text, model) {
-            Judged::Holds => Ok(true),
-            Judged::Violated(mut witness, lines) => {
-                // The last ones have the wrong answer.
-                let skipped = lines.len().saturating_sub(QUOTED);
-                if skipped > 0 {
-                    witness += &format!("\n    … {skipped} earlier ones");
-                }
-                for line in &lines[skipped..] {
-                    witness += &format!("\n    {}", self.operations[places[line - 1]].quote());
-                }
-                Err(witness)
-            }
-            _ => Ok(false),
+    /// Notes the operations that an anomaly involves, and quotes them below its sentence.
+    fn witness(&mut self, property: &'static str, anomaly: Anomaly) -> Witness {
+        let Anomaly { sentence: mut witness, operations } = anomaly;
+        // The last ones have the wrong answer.
+        let skipped = operations.len().saturating_sub(QUOTED);
+        if skipped > 0 {
+            witness += &format!("\n    … {skipped} earlier ones");
         }
+        for place in &operations[skipped..] {
+            witness += &format!("\n    {}", self.operations[*place].quote());
+        }
+        self.cited.entry(property).or_insert(operations);
+        witness
     }
 }
 
 const fn meaning(entry: &Entry<Asked, Note>) -> Meaning {
-    if let Some(Note::Operation(_, meaning)) = note(entry) { *meaning } else { Meaning::Nothing }
+    if let Some(Note::Operation(_, meaning, _)) = note(entry) { *meaning } else { Meaning::Nothing }
 }
 
 /// What a workload asks of a history.
 #[derive(Clone)]
 enum Rule {
-    /// A model of `synod check`, or a level of isolation.
-    Named(String),
-    Set {
-        allows_stale: bool,
-    },
+    Linearizable,
+    Isolated(Isolation),
+    Set { allows_stale: bool },
     Queue(Promise),
 }
 
 struct Model {
+    property: &'static str,
     rule: Rule,
     is_undecided: bool,
 }
 
 impl Model {
-    fn check(&mut self, history: &History) -> Option<Witness> {
+    fn check(&mut self, history: &mut History) -> Option<Witness> {
         let operations = &history.operations;
-        match &self.rule {
-            Rule::Named(model) => {
-                let result = history.judge(model);
-                self.is_undecided = result == Ok(false);
-                result.err()
+        let is_decided = match self.rule {
+            Rule::Linearizable => orders::check_registers(history),
+            Rule::Isolated(level) => orders::check_transactions(history, level),
+            Rule::Set { allows_stale } => {
+                collections::check_set(operations, allows_stale).map(|()| true)
             }
-            Rule::Set { allows_stale } => collections::check_set(operations, *allows_stale).err(),
-            Rule::Queue(promise) => collections::check_queue(operations, *promise).err(),
-        }
+            Rule::Queue(promise) => collections::check_queue(operations, promise).map(|()| true),
+        };
+        self.is_undecided = is_decided == Ok(false);
+        Some(history.witness(self.property, is_decided.err()?))
     }
 }
 
@@ -281,7 +276,7 @@ impl Checker<Asked, Note> for Model {
             return None;
         }
         let system = System::current();
-        let history = &system.run().history;
+        let history = &mut system.run().history;
         if history.operations.len() <= FEW { self.check(history) } else { None }
     }
 
@@ -292,7 +287,7 @@ impl Checker<Asked, Note> for Model {
 
     fn conclude(&mut self, _: &End) -> Option<Witness> {
         let system = System::current();
-        let history = &system.run().history;
+        let history = &mut system.run().history;
         // The loss is the plainer account of the same violation.
         let has_loss = history.lost.as_ref().is_some_and(|lost| !lost.is_empty());
         if has_loss { None } else { self.check(history) }
@@ -312,12 +307,19 @@ impl Checker<Asked, Note> for NoLoss {
         }
 
         let system = System::current();
-        let History { lost, lost_at, .. } = &system.run().history;
-        let lost = lost.as_ref().filter(|lost| !lost.is_empty())?;
+        let history = &mut system.run().history;
+        let lost = history.lost.as_ref().filter(|lost| !lost.is_empty())?;
         let quote = |(value, at): (&u64, &Time)| format!("{value} (at {:.4} s)", seconds(*at));
         let quotes = Vec::from_iter(lost.iter().take(QUOTED).map(quote)).join(", ");
         let more = if lost.len() > QUOTED { ", …" } else { "" };
-        Some(format!("{lost_at} lacks {} of the acknowledged writes: {quotes}{more}", lost.len()))
+        let host = &history.operations[history.missed_by].host;
+        let witness =
+            format!("{host} lacks {} of the acknowledged writes: {quotes}{more}", lost.len());
+
+        let writers = lost.keys().filter_map(|value| anomaly::writer(&history.operations, *value));
+        let cited = writers.take(QUOTED).map(|it| it.number).chain([history.missed_by]).collect();
+        history.cited.entry(NO_LOST_WRITE).or_insert(cited);
+        Some(witness)
     }
 
     fn is_tested_by(&self, entry: &Entry<Asked, Note>) -> bool {
@@ -334,19 +336,19 @@ impl Workload {
 
 pub(super) fn invariants(client: Option<&Client>) -> Vec<Invariant> {
     let Some(client) = client else { return Vec::new() };
-    let level = json!(client.isolation.unwrap_or(Isolation::StrictSerializable));
-    let named = |model: &str| Rule::Named(model.to_owned());
+    let level = client.isolation.unwrap_or(Isolation::StrictSerializable);
     let (name, rule) = match client.workload {
-        Workload::Register | Workload::Keys => (LINEARIZABILITY, named("kv")),
+        Workload::Register | Workload::Keys => (LINEARIZABILITY, Rule::Linearizable),
         Workload::Set => (READS, Rule::Set { allows_stale: client.stale_reads != Some(false) }),
         Workload::Queue => (DELIVERY, Rule::Queue(Promise::of(client))),
-        Workload::Append => (ISOLATION, named(level.as_str().expect("a level has a name"))),
+        Workload::Append => (ISOLATION, Rule::Isolated(level)),
         Workload::Own => return Vec::from_iter(super::commands::invariant(client)),
     };
 
-    let mut of_model =
-        Invariant::new(name, move || Box::new(Model { rule: rule.clone(), is_undecided: false }));
-    let is_write = |note: &Note| matches!(note, Note::Operation(_, Meaning::Acknowledged));
+    let mut of_model = Invariant::new(name, move || {
+        Box::new(Model { property: name, rule: rule.clone(), is_undecided: false })
+    });
+    let is_write = |note: &Note| matches!(note, Note::Operation(_, Meaning::Acknowledged, _));
     of_model.is_acknowledgement = Some(Box::new(is_write));
 
     let no_loss = Invariant::new(NO_LOST_WRITE, || Box::new(NoLoss));

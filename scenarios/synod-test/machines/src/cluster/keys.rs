@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::machine::SearchKeys;
 use sim_core::providers::Providers;
 use sim_core::time::Duration;
 use sim_core::transactions::Isolation;
@@ -18,7 +19,7 @@ const CAVEAT: &str = "Computing takes no time, so boots and recoveries are too s
 /// Settings of machines that execute real programs.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-#[schemars(extend("x-hosted" = true, "x-caveat" = CAVEAT, "x-features" = [{ "routing": "random" }]))]
+#[schemars(extend("x-caveat" = CAVEAT, "x-features" = [{ "routing": "random" }]))]
 pub(super) struct Keys {
     /// The machines, in groups that execute the same command.
     #[schemars(extend("x-drawn" = false))]
@@ -56,7 +57,7 @@ pub(super) struct Keys {
     pub(super) vars: BTreeMap<String, Scalar>,
     /// How `synod test` searches.
     #[schemars(extend("x-drawn" = false))]
-    pub(super) search: Option<Search>,
+    pub(super) search: Option<SearchKeys>,
     /// About the longest timeout of the programs. Runs and faults last a few times as long.
     #[schemars(extend("x-drawn" = false))]
     pub(super) timescale: Duration,
@@ -304,17 +305,4 @@ pub(super) enum Routing {
     Failover,
     /// Each operation draws its host.
     Random,
-}
-
-/// The search of `synod test`.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(rename = "MachineSearch")]
-pub(super) struct Search {
-    /// Number of runs, in place of the budget of work.
-    runs: Option<u64>,
-    /// Kinds of fault that are drawn, such as `["crash", "partition"]`.
-    faults: Option<Vec<String>>,
-    /// The search goes on past each failure that has one of these texts in its message or its story.
-    pub(super) known: Option<Vec<String>>,
 }

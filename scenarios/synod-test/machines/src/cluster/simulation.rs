@@ -5,17 +5,18 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex, Once, OnceLock};
 
 use records::secrets::{self, Masking};
 use schemars::JsonSchema as _;
 use serde_json::{Value as Json, json};
+use sim_core::detail::Detail;
 use sim_core::digest::Digest;
 use sim_core::durability::NO_LOST_WRITE;
 use sim_core::fault::When;
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::NodeId;
-use sim_core::machine::{Evidence, Judge, Programs};
+use sim_core::machine::{Evidence, Programs, SearchKeys};
 use sim_core::meaning::{Column, Described, meanings, metrics};
 use sim_core::outcome::{Judgement, Measure, Metric, Metrics, Outcome, Verdict};
 use sim_core::protocol::Contract;
@@ -24,12 +25,13 @@ use sim_core::setup::Setup;
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::simulation::{Facts, Observed, Watch};
 use sim_core::time::{Duration, Time};
+use sim_core::trace::Step;
 use sim_core::workload::{GivenOperation, Workload};
 
 use super::assertions::ASSERTIONS;
 use super::collections::{DELIVERY, READS};
 use super::commands::TEST_COMMAND;
-use super::history::{ISOLATION, JUDGE, LINEARIZABILITY};
+use super::history::{ISOLATION, LINEARIZABILITY};
 use super::keys::Keys;
 use super::patterns::NEVER;
 use super::{Cluster, export};
@@ -110,17 +112,19 @@ static IS_ADMITTED: AtomicBool = AtomicBool::new(false);
 /// For each cluster that has met a limit of the real machine, which one. Its further runs would be as slow, and not repeat.
 static GIVEN_UP: Mutex<BTreeMap<u64, String>> = Mutex::new(BTreeMap::new());
 
-/// The protocol of a file of machines. `judge` checks its histories.
-pub fn entry(judge: Judge) -> &'static Entry {
-    JUDGE.get_or_init(|| judge);
-
-    // The threads of a program's tracer have no caller that a panic could reach.
-    let usual = std::panic::take_hook();
-    std::panic::set_hook(Box::new(move |info| {
-        if crate::end_by_panic(format!("has met an internal error of Synod: {info}")).is_some() {
-            usual(info);
-        }
-    }));
+/// The protocol of a file of machines.
+pub fn entry() -> &'static Entry {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(|| {
+        // The threads of a program's tracer have no caller that a panic could reach.
+        let usual = std::panic::take_hook();
+        std::panic::set_hook(Box::new(move |info| {
+            if crate::end_by_panic(format!("has met an internal error of Synod: {info}")).is_some()
+            {
+                usual(info);
+            }
+        }));
+    });
     &ENTRY
 }
 
@@ -390,6 +394,13 @@ impl Machines {
     }
 }
 
+/// Gives a violation of the current run the operations that its check has cited.
+fn cite_operations(step: &mut Step) {
+    if let Detail::Violation { property, cited, .. } = &mut step.detail {
+        *cited = System::current().run().history.cited.remove(property).unwrap_or_default();
+    }
+}
+
 /// These names of the real files, for a run and for the preparation of its disks.
 fn files_of(system: &System, names_of: fn(&RealFiles) -> BTreeSet<String>) -> BTreeSet<String> {
     let mut names = names_of(&system.seen().real_files);
@@ -407,6 +418,14 @@ impl Programs for Machines {
 
     fn asked(&self) -> Vec<NodeId> {
         self.cluster.asked.clone()
+    }
+
+    fn has_clients(&self) -> bool {
+        self.cluster.keys.client.is_some()
+    }
+
+    fn search(&self) -> SearchKeys {
+        self.cluster.keys.search.clone().unwrap_or_default()
     }
 
     fn has_keys(&self) -> bool {
@@ -503,7 +522,11 @@ impl Simulation for Machines {
             }
             // Machines have no report.
             Watch::Trace | Watch::Report | Watch::Sections => {
-                let (outcome, mut trace) = self.made((seed, true), |inner| inner.trace(seed));
+                let (outcome, mut trace) = self.made((seed, true), |inner| {
+                    let (outcome, mut trace) = inner.trace(seed);
+                    trace.steps.iter_mut().for_each(cite_operations);
+                    (outcome, trace)
+                });
                 trace.steps.iter_mut().for_each(secrets::mask_step);
                 Observed { trace, ..outcome.into() }
             }

@@ -4,18 +4,19 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::linearizability::{CallOutcome, Operation};
+use sim_core::linearizability::CallOutcome;
 use sim_core::time::Time;
 
-use super::model::{Call, Model, Verb, is_empty};
+use super::Asked;
+use super::model::{Model, Verb, is_empty};
 use super::value::Value;
 
-type Asked = Operation<Call, Value>;
-
 /// A few operations that contradict each other, and why.
-pub(crate) struct Anomaly {
-    pub(crate) places: Vec<usize>,
-    pub(crate) reason: String,
+pub struct Anomaly {
+    /// Their places in the history.
+    pub places: Vec<usize>,
+    /// What is wrong with an element, in words that follow "Element".
+    pub reason: String,
 }
 
 /// An operation that was answered.

@@ -11,8 +11,9 @@ use sim_core::linearizability::{
 use sim_core::minimal::minimal;
 use sim_core::time::Time;
 
-use super::Found;
-use super::model::{Call, Model, Verb, is_empty};
+use super::Asked;
+use super::Judged;
+use super::model::{Model, Verb, is_empty};
 use super::value::{Numbers, Value};
 
 /// The most states of a search that only shortens a counterexample.
@@ -22,8 +23,6 @@ const FEW_STATES: usize = 200_000;
 const FEW: usize = 8;
 
 const NEVER: Time = Time::from_nanos(u64::MAX);
-
-type Asked = Operation<Call, Value>;
 
 /// The operations of one key, in the order of their invocations.
 pub(super) struct Object<'a> {
@@ -65,11 +64,11 @@ impl<'a> Object<'a> {
     }
 
     /// Searches within a `budget` of states. The searches that shorten a counterexample may take up to `states`.
-    pub(super) fn judge_within(&self, budget: usize, states: usize) -> Found {
+    pub(super) fn judge_within(&self, budget: usize, states: usize) -> Judged {
         let all: Vec<usize> = (0..self.all.len()).collect();
         let until = match self.check(&all, &all, budget) {
-            Ok(true) => return Found::Linearizable,
-            Ok(false) => return Found::Inconclusive,
+            Ok(true) => return Judged::Linearizable,
+            Ok(false) => return Judged::Inconclusive,
             Err(misfit) => end(self.all[misfit]),
         };
         // What began later has no part in it.
@@ -107,7 +106,7 @@ impl<'a> Object<'a> {
                 }
             }
         }
-        Found::Violation(part)
+        Judged::Violation(part)
     }
 
     /// Checks a part. A compare-and-set outside of its `core` counts as a write, since what it found is not explained.
@@ -227,35 +226,40 @@ mod tests {
     }
 
     proptest! {
-        #![proptest_config(crate::formats::input::seeded())]
+            #![proptest_config(ProptestConfig {
+    cases: 128,
+    rng_seed: proptest::test_runner::RngSeed::Fixed(1),
+    failure_persistence: None,
+    ..ProptestConfig::default()
+    })]
 
-        #[test]
-        fn the_verdict_is_that_of_the_plain_search_and_the_part_fails_in_the_whole(
-            drawn in prop::collection::vec((0_usize..3, 0_i64..3, 0_i64..3, 0_u64..3, 0_u8..10), 1..12),
-        ) {
-            use Verb::{Add, Append, Read, Remove, Swap, Take, Write};
-            for (model, verbs) in [
-                (Model::Register, [Read, Write, Swap]),
-                (Model::Kv, [Read, Write, Append]),
-                (Model::Set, [Read, Add, Remove]),
-                (Model::Queue, [Take, Add, Add]),
-                (Model::Log, [Read, Append, Append]),
-            ] {
-                let all = history(model, verbs, &drawn);
-                let holds = |is_kept: &dyn Fn(usize) -> bool| {
-                    let part: Vec<Asked> = (0..all.len()).filter(|it| is_kept(*it)).map(|it| all[it].clone()).collect();
-                    check(&model, &part, usize::MAX) == Verdict::Linearizable
-                };
-                let found = Object::new(model, all.iter().collect()).judge_within(usize::MAX, usize::MAX);
-                prop_assert_eq!(matches!(found, Found::Linearizable), holds(&|_| true));
-                let anomaly = super::super::anomaly::find(model, &all.iter().collect::<Vec<_>>());
-                let searched = if let Found::Violation(part) = found { Some(part) } else { None };
-                for part in searched.into_iter().chain(anomaly.map(|it| it.places)) {
-                    prop_assert!(!holds(&|_| true));
-                    prop_assert!(!holds(&|it| part.contains(&it)));
-                    prop_assert!(!holds(&|it| part.contains(&it) || all[it].call.verb != Read), "{:?}", part);
+            #[test]
+            fn the_verdict_is_that_of_the_plain_search_and_the_part_fails_in_the_whole(
+                drawn in prop::collection::vec((0_usize..3, 0_i64..3, 0_i64..3, 0_u64..3, 0_u8..10), 1..12),
+            ) {
+                use Verb::{Add, Append, Read, Remove, Swap, Take, Write};
+                for (model, verbs) in [
+                    (Model::Register, [Read, Write, Swap]),
+                    (Model::Kv, [Read, Write, Append]),
+                    (Model::Set, [Read, Add, Remove]),
+                    (Model::Queue, [Take, Add, Add]),
+                    (Model::Log, [Read, Append, Append]),
+                ] {
+                    let all = history(model, verbs, &drawn);
+                    let holds = |is_kept: &dyn Fn(usize) -> bool| {
+                        let part: Vec<Asked> = (0..all.len()).filter(|it| is_kept(*it)).map(|it| all[it].clone()).collect();
+                        check(&model, &part, usize::MAX) == Verdict::Linearizable
+                    };
+                    let found = Object::new(model, all.iter().collect()).judge_within(usize::MAX, usize::MAX);
+                    prop_assert_eq!(matches!(found, Judged::Linearizable), holds(&|_| true));
+                    let anomaly = super::super::anomaly::find(model, &all.iter().collect::<Vec<_>>());
+                    let searched = if let Judged::Violation(part) = found { Some(part) } else { None };
+                    for part in searched.into_iter().chain(anomaly.map(|it| it.places)) {
+                        prop_assert!(!holds(&|_| true));
+                        prop_assert!(!holds(&|it| part.contains(&it)));
+                        prop_assert!(!holds(&|it| part.contains(&it) || all[it].call.verb != Read), "{:?}", part);
+                    }
                 }
             }
         }
-    }
 }

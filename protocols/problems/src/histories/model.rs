@@ -6,8 +6,7 @@ use super::value::Value;
 
 /// What a history is a history of.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[cfg_attr(feature = "command-line", derive(clap::ValueEnum))]
-pub(crate) enum Model {
+pub enum Model {
     /// A value that is read, written, and compared and set.
     Register,
     /// Such a value, or a string that grows, under each key.
@@ -22,7 +21,7 @@ pub(crate) enum Model {
 
 /// What a client asked for.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Call {
+pub struct Call {
     /// What is to be done.
     pub verb: Verb,
     /// With which of several objects; nil if there is one.
@@ -33,7 +32,7 @@ pub(crate) struct Call {
 
 /// What is done with an object.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Verb {
+pub enum Verb {
     /// Finds its value.
     Read,
     /// Replaces it.
@@ -52,7 +51,7 @@ pub(crate) enum Verb {
 
 impl Verb {
     /// The verbs by the names that recorded histories have for them.
-    pub(crate) const NAMES: [(&str, Self); 17] = [
+    pub const NAMES: [(&str, Self); 17] = [
         ("read", Self::Read),
         ("get", Self::Read),
         ("write", Self::Write),
@@ -74,7 +73,7 @@ impl Verb {
 }
 
 /// Whether this is how somebody shows that nothing was written.
-pub(super) fn is_empty(value: &Value) -> bool {
+pub fn is_empty(value: &Value) -> bool {
     match value {
         Value::Nil => true,
         Value::Text(text) => text.is_empty(),
@@ -176,7 +175,7 @@ impl SequentialSpec for Model {
 }
 
 /// The compare-and-set that stands for `acquire` or `release`: a lock is a register that is held or empty.
-pub(crate) fn lock_step(name: &str) -> Option<Value> {
+pub fn lock_step(name: &str) -> Option<Value> {
     let held = || Value::Text("(held)".to_owned());
     if name.eq_ignore_ascii_case("acquire") {
         return Some(Value::List(vec![Value::Nil, held()]));
@@ -186,8 +185,7 @@ pub(crate) fn lock_step(name: &str) -> Option<Value> {
 
 impl Call {
     /// Its name, if it is an operation of a lock.
-    #[cfg(feature = "command-line")]
-    pub(crate) fn of_lock(&self) -> Option<&'static str> {
+    pub fn of_lock(&self) -> Option<&'static str> {
         ["acquire", "release"]
             .into_iter()
             .find(|name| self.verb == Verb::Swap && lock_step(name).as_ref() == Some(&self.value))
