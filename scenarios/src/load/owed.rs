@@ -10,6 +10,7 @@ use sim_core::meaning::{Described, steady};
 use sim_core::outcome::{Metrics, Verdict};
 use sim_core::setup::Gst;
 
+use crate::base::key;
 use crate::load::expect::{Claim, Expectation, Share};
 use crate::load::point::Point;
 
@@ -83,9 +84,11 @@ fn of(point: &Point, claims: &[&Claim]) -> Owed {
     let durability = is_safe && !speaks_of(&[NO_LOST_WRITE, lost_writes, lost_span]);
     let is_exclusive = is_safe && point.is_lock() && !speaks_of(&[ONE_HOLDER, TWO_HOLDERS]);
 
+    // A search may have drawn settings that permit a loss. Its case must pass once the failure that it shows is fixed.
+    let keeps_writes = durability && !point.has(key::FOUND);
     let mut properties = Vec::new();
     for name in &point.simulation.setup().check {
-        properties.extend((durability && name == NO_LOST_WRITE).then_some(NO_LOST_WRITE));
+        properties.extend((keeps_writes && name == NO_LOST_WRITE).then_some(NO_LOST_WRITE));
     }
     properties.extend(is_exclusive.then_some(ONE_HOLDER));
 

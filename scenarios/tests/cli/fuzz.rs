@@ -185,6 +185,25 @@ fn a_removed_leader_blocks_no_election() {
 }
 
 #[test]
+fn a_kept_case_does_not_fail_for_a_loss_that_its_drawn_settings_permit() {
+    const CASE: &str = r#"stored = true
+nodes = 2
+duration = "38s"
+liveness_timeout = "19s"
+check = ["linearizability", "no_lost_write"]
+seeds = "7..9"
+protocol = { kind = "primary-backup", flush = "background" }
+fault = [{ kind = "disk-full", target = ["n0"], on = "committed", for = "1ms" }]
+workload.operations = [{ at = "4ms", do = "put", key = 1 }, { at = "7ms", do = "put", key = 1 }]
+"#;
+    let desk = Desk::new("fixed-case");
+    desk.put("plain.toml", CASE);
+    desk.says("test plain.toml", 10, "acknowledged writes are lost");
+    desk.put("kept.toml", format!("{CASE}found.failure = \"log_matching\"\n"));
+    desk.says("test kept.toml", 0, "PASS");
+}
+
+#[test]
 #[ignore = "long: a search"]
 fn the_setting_that_fixes_a_scenario_fixes_its_kept_case() {
     let cases = [
