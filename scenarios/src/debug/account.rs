@@ -21,6 +21,7 @@ pub(crate) use self::faults::without_fault;
 pub(crate) use self::prelude::{altered, printed};
 use super::explanation::Record;
 use super::export::witness::{self, nodes};
+use super::story::Cited;
 use crate::base::diagnostic::clean;
 use crate::base::glossary;
 use crate::load::identity::identity;
@@ -73,7 +74,10 @@ impl Account {
             let chain = Chain::to((steps, &[]), elected, &altered(steps));
             account.causes.extend(chain.messages());
             account.last_event = Some(steps[elected].event);
-            account.say(point, chain.sentence("The last election", MOST_TOLD[0]));
+            account.say(
+                point,
+                chain.sentences("In the last election", MOST_TOLD[0], point.entry.traits.term),
+            );
         }
         account
     }
@@ -84,6 +88,8 @@ impl Account {
         violation: &ViolationEvent,
         (steps, record): (&[Step], &Record),
     ) -> Self {
+        let end_of_cited = Cited::of(steps).end();
+
         // The record knows in which of the events of one instant the violation showed.
         let last = record.steps().last().map_or(0, |step| step.event);
         let end = steps.partition_point(|it| it.event <= last && it.kind != StepKind::Violation);
@@ -93,6 +99,7 @@ impl Account {
 
         // The messages of a machine are segments of streams, which tell less than what its programs did.
         if point.simulation.programs().is_some() {
+            let steps = &steps[..end_of_cited.unwrap_or(steps.len()).min(steps.len())];
             account.say(point, prelude::of_machines(steps));
             account.say(point, prelude::last_printed(steps));
             account.causes.extend(prelude::last_data(steps));
@@ -127,13 +134,9 @@ impl Account {
         let Some((last, others)) = chains.split_first() else { return account };
         let earlier = others.iter().find(|it| it.adds_to(last));
         let most = MOST_TOLD[usize::from(earlier.is_some())];
-        let mut told = Vec::from_iter(earlier.and_then(|it| it.sentence("Earlier steps", most)));
-        told.extend(last.sentence("The last steps", most));
-        // Outside the fault model the verdict has a second sentence, and the opening has six at most.
-        if !violation.assumptions_held && told.len() == 2 {
-            told = vec![told.join(" ").replace(". The last steps", "; and the last steps")];
-        }
-        told.into_iter().for_each(|sentence| account.say(point, Some(sentence)));
+        let term = point.entry.traits.term;
+        account.say(point, earlier.and_then(|it| it.sentences("Earlier", most, term)));
+        account.say(point, last.sentences("In the last steps", most, term));
         account
     }
 

@@ -1,19 +1,17 @@
 //! The events of a run of machines or closures, as a table with a line for each.
 
+mod choice;
+
 use sim_core::detail::Detail;
 use sim_core::id::NodeId;
-use sim_core::machine::{Act, DiskLoss, FileCall};
+use sim_core::injected::Effect;
+use sim_core::machine::{Act, DiskLoss, FileCall, Stage};
 use sim_core::time::Time;
 use sim_core::trace::{Step, StepKind};
 
+use self::choice::{Place, places};
 use crate::team::names::Names;
 
-/// A longer story keeps only its last messages, then only the calls on files and the printed lines that lead to a fault or
-/// to the end, and then only its two ends.
-const MOST_LINES: usize = 70;
-const LAST_MESSAGES: usize = 12;
-const LAST_FILE_CALLS: usize = 12;
-const LAST_PRINTED_LINES: usize = 6;
 const WIDEST: usize = 160;
 
 /// Of the losses of one crash, so many get a line each. One more line, which may be wider, names the files of the others.
@@ -22,6 +20,36 @@ const WIDEST_LOSS: usize = 600;
 
 /// So many like reads or writes in a row become one line.
 const SHORTEST_SERIES: usize = 3;
+
+/// It stands before the lines of a cited operation.
+const MARK: char = '*';
+
+/// The operations of real programs that show the first violation of a run.
+pub(crate) struct Cited {
+    numbers: Vec<usize>,
+    /// The place of the step after the last of theirs.
+    end: Option<usize>,
+}
+
+impl Cited {
+    pub(crate) fn of(steps: &[Step]) -> Self {
+        let first = steps.iter().find(|step| step.kind == StepKind::Violation);
+        let numbers = match first.map(|step| &step.detail) {
+            Some(Detail::Violation { cited, .. }) => cited.clone(),
+            _ => Vec::new(),
+        };
+        let cited = Self { numbers, end: None };
+        Self { end: steps.iter().rposition(|step| cited.has(step)).map(|last| last + 1), ..cited }
+    }
+
+    pub(crate) const fn end(&self) -> Option<usize> {
+        self.end
+    }
+
+    fn has(&self, step: &Step) -> bool {
+        matches!(step.line().map(|line| &line.act), Some(Act::Operation(number, ..)) if self.numbers.contains(number))
+    }
+}
 
 /// How the steps of a run are told.
 pub(crate) struct Teller<'a> {
@@ -54,32 +82,28 @@ enum Joined<'a> {
     Losses(Vec<&'a str>),
 }
 
-/// What becomes of a row.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Place {
-    Shown,
-    /// It is a detail, and leaves no mark.
-    Dropped,
-    Gap,
-}
-
 impl Teller<'_> {
-    pub(crate) fn lines(&self, steps: &[Step]) -> Vec<String> {
-        let mut rows = with_misses(steps);
+    /// The story of a run up to a time.
+    pub(crate) fn lines(&self, steps: &[Step], end: Time) -> Vec<String> {
+        let cited = &Cited::of(steps);
+        let mut rows = with_misses(&steps[..steps.partition_point(|step| step.at <= end)]);
         rows.retain(|row| self.tells(row));
         let mut lines = vec!["  seconds".to_owned()];
         let Some(how_to_see_all) = self.how_to_see_all else {
-            lines.extend(rows.iter().map(|row| self.line(row)));
+            lines.extend(rows.iter().map(|row| self.line(row, cited)));
             return lines;
         };
 
         let rows = with_losses_joined(&with_series_joined(&rows));
         let (mut left_out, mut is_in_gap) = (0, false);
-        for (row, place) in rows.iter().zip(places(&rows)) {
+        for (row, place) in rows.iter().zip(places(&rows, cited)) {
             match place {
                 Place::Shown => {
                     let widest = if row.is_loss() { WIDEST_LOSS } else { WIDEST };
-                    lines.push(clipped(self.line(row), widest + row.process().map_or(0, str::len)));
+                    lines.push(clipped(
+                        with_zeros_counted(&self.line(row, cited)),
+                        widest + row.process().map_or(0, str::len),
+                    ));
                     is_in_gap = false;
                 }
                 Place::Gap if !is_in_gap => {
@@ -89,6 +113,9 @@ impl Teller<'_> {
                 Place::Gap | Place::Dropped => {}
             }
             left_out += usize::from(place != Place::Shown);
+        }
+        if !cited.numbers.is_empty() {
+            lines.push(format!("  {MARK} marks the operations that show the violation"));
         }
         if left_out > 0 {
             lines.push(format!("  {left_out} events are left out; {how_to_see_all} shows them"));
@@ -119,7 +146,7 @@ impl Teller<'_> {
         }
     }
 
-    fn line(&self, row: &Row<'_>) -> String {
+    fn line(&self, row: &Row<'_>, cited: &Cited) -> String {
         let (step, text) = (row.step, row.text());
         let is_missed = matches!(row.joined, Joined::Missed);
         let words = match (step.kind, step.ends) {
@@ -137,7 +164,8 @@ impl Teller<'_> {
 
         let node = step.node.filter(|_| !is_missed).map(|node| self.name(node)).unwrap_or_default();
         let width = self.names.all().iter().map(String::len).fold(3, usize::max);
-        format!("{:9.4}  {node:width$} {words}", step.at.as_millis_f64() / 1e3)
+        let mark = if cited.has(step) { MARK } else { ' ' };
+        format!("{:9.4} {mark}{node:width$} {words}", step.at.as_millis_f64() / 1e3)
     }
 }
 
@@ -150,13 +178,39 @@ impl<'a> Row<'a> {
         self.step.line()?.process.as_deref()
     }
 
+    /// The number of its operation, and how far that has come.
+    fn operation(&self) -> Option<(usize, Stage)> {
+        if let Act::Operation(number, stage, _) = self.act()? {
+            Some((*number, *stage))
+        } else {
+            None
+        }
+    }
+
+    fn is_printed(&self) -> bool {
+        matches!(self.act(), Some(Act::Prints(_)))
+    }
+
+    fn takes_down(&self) -> bool {
+        self.step.hits(Effect::Down).is_some()
+    }
+
     fn is_loss(&self) -> bool {
         matches!(self.act(), Some(Act::Loses(_)))
     }
 
     /// Whether it tells what a fault has done. No story leaves that out.
     fn is_effect(&self) -> bool {
-        matches!(self.act(), Some(Act::Loses(_) | Act::Signalled(_) | Act::Killed | Act::Ends(_)))
+        matches!(
+            self.act(),
+            Some(
+                Act::Loses(_)
+                    | Act::Signalled(_)
+                    | Act::Killed
+                    | Act::Ends(_)
+                    | Act::File(_, FileCall::DiskFull(_) | FileCall::CannotSync { .. })
+            )
+        )
     }
 
     fn is_message(&self) -> bool {
@@ -242,49 +296,6 @@ fn is_of_code(step: &Step) -> bool {
     }
 }
 
-fn places(rows: &[Row<'_>]) -> Vec<Place> {
-    let mut places = vec![Place::Shown; rows.len()];
-    let shown = |places: &[Place]| {
-        Vec::from_iter((0..places.len()).filter(|at| places[*at] == Place::Shown))
-    };
-    if rows.len() <= MOST_LINES {
-        return places;
-    }
-
-    for at in (0..rows.len()).rev().filter(|at| rows[*at].is_message()).skip(LAST_MESSAGES) {
-        places[at] = Place::Dropped;
-    }
-    if shown(&places).len() <= MOST_LINES {
-        return places;
-    }
-
-    let (mut later_calls, mut later_lines) = (0, 0);
-    for (at, row) in rows.iter().enumerate().rev() {
-        let is_too_early = if row.step.kind == StepKind::Fault {
-            (later_calls, later_lines) = (0, 0);
-            false
-        } else if row.is_file_call() {
-            later_calls += 1;
-            later_calls > LAST_FILE_CALLS
-        } else if matches!(row.act(), Some(Act::Prints(_))) {
-            later_lines += 1;
-            later_lines > LAST_PRINTED_LINES
-        } else {
-            false
-        };
-        if is_too_early {
-            places[at] = Place::Dropped;
-        }
-    }
-
-    for at in shown(&places).into_iter().skip(MOST_LINES / 2).rev().skip(MOST_LINES / 2) {
-        if rows[at].step.kind != StepKind::Fault && !rows[at].is_effect() {
-            places[at] = Place::Gap;
-        }
-    }
-    places
-}
-
 /// The steps, with one row for a message that arrives at a node that is down. The kernel has two.
 fn with_misses(steps: &[Step]) -> Vec<Row<'_>> {
     let mut rows: Vec<Row<'_>> = Vec::new();
@@ -345,6 +356,22 @@ fn with_losses_joined<'a>(rows: &[Row<'a>]) -> Vec<Row<'a>> {
     joined
 }
 
+/// A line with each long run of zero bytes as `\x00{7}`, so that more of a binary record fits.
+fn with_zeros_counted(line: &str) -> String {
+    const ZERO: &str = "\\x00";
+    let (mut short, mut rest) = (String::new(), line);
+    while let Some(start) = rest.find(ZERO) {
+        let after = rest[start..].trim_start_matches(ZERO);
+        short += &rest[..start];
+        short += &match (rest.len() - start - after.len()) / ZERO.len() {
+            count @ ..=2 => ZERO.repeat(count),
+            count => format!("{ZERO}{{{count}}}"),
+        };
+        rest = after;
+    }
+    short + rest
+}
+
 fn clipped(line: String, widest: usize) -> String {
     match line.char_indices().nth(widest) {
         Some((end, _)) => format!("{}…", &line[..end]),
@@ -358,6 +385,7 @@ mod tests {
     use sim_core::machine::Line;
     use sim_core::trace::Ends;
 
+    use super::choice::LAST_FILE_CALLS;
     use super::*;
     use crate::debug::sample::{crash, own, step};
 
@@ -383,7 +411,7 @@ mod tests {
             has_job: false,
             how_to_see_all: Some("--all"),
         };
-        let lines = teller.lines(steps);
+        let lines = teller.lines(steps, Time::ZERO);
         lines[1..].iter().map(|line| line.trim_start_matches([' ', '0', '.']).to_owned()).collect()
     }
 
@@ -445,5 +473,52 @@ mod tests {
             ]
         );
         assert_eq!(lines.last().unwrap(), "176 events are left out; --all shows them");
+    }
+
+    #[test]
+    fn a_story_follows_the_cited_operations_and_not_the_moment_of_detection() {
+        let operation = |number, stage, words: &str| {
+            let line = Act::Operation(number, stage, words.to_owned()).into();
+            Step { node: Some(NodeId(2)), ..step(0, StepKind::Indicate, Detail::Noted(None, line)) }
+        };
+        let receives = |data: &str| logged(Act::Receives("n1".to_owned(), data.to_owned()));
+        let noise = || (0..100).map(|at| write(&format!("/other{at}"), 0));
+
+        let mut steps = Vec::from_iter(noise());
+        steps.extend([
+            operation(4, Stage::Asked(NodeId(0)), "asks n0: append 20"),
+            receives("beat"),
+            receives("beat"),
+        ]);
+        steps.extend([
+            receives("propose 20"),
+            operation(5, Stage::Asked(NodeId(1)), "asks n1: read"),
+        ]);
+        steps.push(operation(4, Stage::Succeeded, "append 20 succeeds"));
+        steps.extend(noise());
+        let violation =
+            Detail::Violation { property: "isolation", witness: String::new(), cited: vec![4] };
+        steps.push(step(0, StepKind::Violation, violation));
+
+        assert_eq!(
+            told(&steps),
+            [
+                "…",
+                "*c0  asks n0: append 20",
+                "n0  reads from n1 beat",
+                "…",
+                "n0  reads from n1 propose 20",
+                "…",
+                "*c0  append 20 succeeds",
+                "…",
+                "* marks the operations that show the violation",
+                "202 events are left out; --all shows them",
+            ]
+        );
+    }
+
+    #[test]
+    fn long_runs_of_zeros_are_counted() {
+        assert_eq!(with_zeros_counted(r"\x01\x00\x00a\x00\x00\x00\x007"), r"\x01\x00\x00a\x00{4}7");
     }
 }

@@ -111,7 +111,7 @@ fn counterexample(case: &Counterexample, style: &Style<'_>) -> String {
     lines.push(String::new());
     match case.explanation(&trace.steps).filter(|_| !style.is_whole) {
         Some(explanation) => lines.extend(explanation),
-        None => lines.extend(events(steps, case.point.simulation.setup().nodes, style)),
+        None => lines.extend(events(&trace.steps, end, case.point.simulation.setup().nodes, style)),
     }
     lines.extend((style.diagnose)(case, (again.verdict == Verdict::Stalled).then_some(end)));
     match &case.file {
@@ -150,8 +150,7 @@ pub(crate) fn of_run(
         }
         _ => headline(outcome, style),
     };
-    let told = until(steps, end_of(outcome));
-    [headline, events(told, nodes, style).join("\n")]
+    [headline, events(steps, end_of(outcome), nodes, style).join("\n")]
 }
 
 /// When the story of a run ends.
@@ -178,10 +177,10 @@ fn seconds(time: Time) -> f64 {
     time.as_millis_f64() / 1e3
 }
 
-fn events(steps: &[Step], nodes: u32, style: &Style<'_>) -> Vec<String> {
+fn events(steps: &[Step], end: Time, nodes: u32, style: &Style<'_>) -> Vec<String> {
     let Style { is_of_machines, has_job, ref names, .. } = *style;
     let how_to_see_all = (!style.is_whole).then_some(style.whole.as_str());
-    Teller { nodes, names, is_of_machines, has_job, how_to_see_all }.lines(steps)
+    Teller { nodes, names, is_of_machines, has_job, how_to_see_all }.lines(steps, end)
 }
 
 /// The steps up to this time.

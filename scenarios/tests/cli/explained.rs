@@ -16,8 +16,12 @@ fn opening(trace: &str) -> String {
 }
 
 fn assert_is_prose(opening: &str) {
-    let count = opening.matches(". ").count() + 1;
-    assert!((3..=6).contains(&count), "{count} sentences: {opening}");
+    let sentences = Vec::from_iter(opening.split(". "));
+    assert!((3..=20).contains(&sentences.len()), "{} sentences: {opening}", sentences.len());
+    // The first has the witness, which a checker writes.
+    for sentence in &sentences[1..] {
+        assert!(sentence.chars().count() <= 160, "more than two lines: {sentence}");
+    }
     for debug in ["{", "}", "Some(", "None", "Δ", "::", "  "] {
         assert!(!opening.contains(debug), "`{debug}` in: {opening}");
     }
@@ -37,6 +41,7 @@ fn two_liars_are_told_in_sentences_and_the_fields_wait_for_verbose() {
     for part in [
         "pbft must keep durability within the fault model: an acknowledged operation stays",
         "n1 and n3 turning Byzantine (equivocate)",
+        "n0 led view 0",
         "n1 and n3 sent a false Reply (view 0, op c3.0, position 2, response written) to client 3",
     ] {
         assert!(told.contains(part), "{part}: {told}");

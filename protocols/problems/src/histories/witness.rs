@@ -192,6 +192,7 @@ impl<'a> Object<'a> {
 mod tests {
     use proptest::prelude::*;
 
+    use super::super::model::Call;
     use super::*;
 
     /// A history that an object gave, of which some answers are then replaced.

@@ -98,7 +98,8 @@ pub enum Timer {
 
 impl Protocol for ConsensusBuilder {
     const NAME: &'static str = "consensus-builder";
-    const TRAITS: Traits = Traits { thinks_each_round: true, most_nodes: 500, ..Traits::USUAL };
+    const TRAITS: Traits =
+        Traits { thinks_each_round: true, most_nodes: 500, term: "view", ..Traits::USUAL };
     const SUMMARY: &'static str = "consensus building: proposals, criteria and rounds of voting, \
                                    led by rotating facilitators";
     const MARKS: &'static [CoverageMark] = marks::MARKS;

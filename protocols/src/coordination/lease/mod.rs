@@ -99,7 +99,8 @@ impl Protocol for Lease {
     ];
     const MARKS: &'static [CoverageMark] = marks::ALL;
     const PRESETS: &'static [Preset] = config::PRESETS;
-    const TRAITS: Traits = Traits { rotates_leader: true, most_nodes: 1_000, ..Traits::USUAL };
+    const TRAITS: Traits =
+        Traits { rotates_leader: true, most_nodes: 1_000, term: "lease", ..Traits::USUAL };
     type Problem = Work;
     type Config = Config;
     type Message = Message;

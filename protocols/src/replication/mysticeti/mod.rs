@@ -93,6 +93,7 @@ impl Protocol for Mysticeti {
         rotates_leader: true,
         event_cost: 2,
         most_nodes: 100,
+        term: "round",
         ..Traits::USUAL
     };
     const SUMMARY: &'static str =

@@ -91,6 +91,7 @@ impl<P: OrderingProtocol> Protocol for Ordered<P> {
         rotates_leader: P::ROTATES_LEADER,
         event_cost: 2,
         most_nodes: P::MOST_NODES,
+        term: "view",
         ..Traits::USUAL
     };
     const PAYLOADS: Option<fn(&Envelope<P>) -> usize> = Some(payloads);

@@ -103,7 +103,8 @@ impl<M: Machine> Protocol for Pbft<M> {
         }
         Kind::KeyValue => "a key–value store over PBFT; clients accept f+1 equal answers",
     };
-    const TRAITS: Traits = Traits { clients_on_network: true, event_cost: 2, ..Traits::USUAL };
+    const TRAITS: Traits =
+        Traits { clients_on_network: true, event_cost: 2, term: "view", ..Traits::USUAL };
     const MUTANTS: &'static [Mutant] = invariants::MUTANTS;
     const MARKS: &'static [CoverageMark] = marks::MARKS;
     const RISING: &'static [RisingNumber] = &[VIEW, EXECUTED];

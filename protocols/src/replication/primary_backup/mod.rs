@@ -156,6 +156,7 @@ impl Protocol for PrimaryBackup {
         has_processes: true,
         hands_over: true,
         most_nodes: 500,
+        term: "epoch",
         ..Traits::USUAL
     };
     const PRESETS: &'static [Preset] = presets::ALL;

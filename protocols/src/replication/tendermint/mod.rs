@@ -92,6 +92,7 @@ impl Protocol for Tendermint {
         rotates_leader: true,
         event_cost: 2,
         most_nodes: 500,
+        term: "turn",
         ..Traits::USUAL
     };
     const SUMMARY: &'static str =

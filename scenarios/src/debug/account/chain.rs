@@ -14,7 +14,7 @@ use crate::base::numbers::{and, spoken};
 /// The most links that are followed.
 const MOST_LINKS: usize = 8;
 
-/// The most links of a sentence, and of each of two that stand together.
+/// The most links that are told of one chain, and of each of two.
 pub(super) const MOST_TOLD: [usize; 2] = [4, 2];
 
 /// So many steps before a message are searched for the others of its quorum.
@@ -114,18 +114,21 @@ impl<'a> Chain<'a> {
         self.messages().any(is_new) || self.end.iter().any(|step| step.kind == StepKind::Indicate)
     }
 
-    /// Its last links in the order of time, after these words.
-    pub(super) fn sentence(&self, opening: &str, most: usize) -> Option<String> {
+    /// Its last links in the order of time, with a sentence for each. `term` is the protocol's word for that.
+    pub(super) fn sentences(&self, opening: &str, most: usize, term: &str) -> Option<String> {
         let told = &self.links[..self.links.len().min(most)];
         let start = self.origin.filter(|_| told.len() == self.links.len());
         let mut parts = Vec::from_iter(start.and_then(origin));
         for (place, link) in told.iter().enumerate().rev() {
             parts.push(link.words(place == 0));
         }
-        parts.extend(self.end.iter().rev().find_map(result));
+        parts.extend(self.end.iter().rev().find_map(|step| result(step, term)));
 
-        let at = spoken(self.end.first()?.at.as_millis_f64());
-        (!parts.is_empty()).then(|| format!("{opening}, up to {at}: {}.", parts.join("; ")))
+        let (last, at) = (parts.pop()?, spoken(self.end.first()?.at.as_millis_f64()));
+        Some(match parts.is_empty() {
+            true => format!("{opening}, at {at}, {last}."),
+            false => format!("{opening}, {}. At {at}, {last}.", parts.join(". Then ")),
+        })
     }
 }
 
@@ -206,7 +209,7 @@ fn origin(step: &Step) -> Option<String> {
 }
 
 /// What a node came to in a step, if it came to anything.
-fn result(step: &Step) -> Option<String> {
+fn result(step: &Step, term: &str) -> Option<String> {
     let node = step.node?;
     Some(match &step.detail {
         Detail::Indication(Some(op), value) => {
@@ -215,8 +218,8 @@ fn result(step: &Step) -> Option<String> {
         Detail::Indication(None, value) => {
             format!("{node} reported {}", Label::of(&value.text).long())
         }
-        Detail::Announced(ProtocolEvent::Leader { term }) => {
-            format!("{node} became leader of term {term}")
+        Detail::Announced(ProtocolEvent::Leader { term: number }) => {
+            format!("{node} became leader of {term} {number}")
         }
         _ => return None,
     })

@@ -20,6 +20,9 @@ const MOST_EVENTS: u64 = 5_000_000;
 /// Of an entry that struck more often, and of all faults where none is known to be needed, the last so many are told.
 const MOST_STRIKES: usize = 3;
 
+/// Each fault of a list has a sentence of its own.
+const NEXT: &str = ". Then came ";
+
 /// The point without one entry of its schedule of faults.
 pub(crate) fn without_fault(point: &Point, place: usize) -> Option<Point> {
     let mut document = point.resolved();
@@ -68,7 +71,7 @@ pub(super) fn needed(point: &Point, outcome: &Outcome, violation: &ViolationEven
         told.extend(strikes.first().map(|first| (first.at, latest(point, &strikes))));
     }
     told.sort_by_key(|(at, _)| *at);
-    let list = Vec::from_iter(told.iter().map(|(_, words)| words.as_str())).join("; ");
+    let list = Vec::from_iter(told.iter().map(|(_, words)| words.as_str())).join(NEXT);
     let is_of_one_entry = before.iter().all(|it| it.fault == before[0].fault);
     match told.len() {
         0 if is_of_one_entry => {
@@ -78,7 +81,7 @@ pub(super) fn needed(point: &Point, outcome: &Outcome, violation: &ViolationEven
         1 => format!("It took one fault, and leaving that out prevents it in this run: {list}."),
         count => {
             format!(
-                "It took {count} faults together, and leaving out any one prevents it in this run: {list}."
+                "It took {count} faults together, and leaving out any one prevents it in this run. First came {list}."
             )
         }
     }
@@ -93,11 +96,11 @@ pub(super) fn injected(point: &Point, outcome: &Outcome) -> Option<String> {
 /// The last of these faults, and how many others came before them.
 fn latest(point: &Point, strikes: &[&FaultEvent]) -> String {
     let (earlier, last) = strikes.split_at(strikes.len().saturating_sub(MOST_STRIKES));
-    let list = Vec::from_iter(last.iter().map(|strike| described(point, strike))).join("; ");
-    match earlier.len() {
-        0 => list,
-        count => format!("{list} (after {count} more)"),
+    let mut told = Vec::from_iter(last.iter().map(|strike| described(point, strike)));
+    if let (Some(first), count @ 1..) = (told.first_mut(), earlier.len()) {
+        *first += &format!(" (after {count} more)");
     }
+    told.join(NEXT)
 }
 
 /// A fault with its nodes and its time.
@@ -177,7 +180,21 @@ fn on_links(
 
 /// The keys that say how strong a fault is, such as ` (factor 50)`. Its label has only its nodes.
 fn size(point: &Point, strike: &FaultEvent) -> String {
-    const OTHERS: [&str; 8] = ["kind", "target", "at", "for", "every", "until", "times", "on"];
+    const OTHERS: [&str; 13] = [
+        "kind",
+        "target",
+        "how",
+        "at",
+        "for",
+        "restart_after",
+        "every",
+        "until",
+        "times",
+        "on",
+        "nth",
+        "since",
+        "after",
+    ];
     let document = point.resolved();
     let mut keys = Vec::new();
     for (name, value) in document[key::FAULT.path][strike.fault].as_object().into_iter().flatten() {

@@ -68,7 +68,7 @@ pub(super) fn of(
     involved: &BTreeSet<NodeId>,
     has_failed: bool,
 ) -> Prelude {
-    let mut parts = Vec::from_iter(leaders(steps));
+    let mut parts = leaders(steps, point.entry.traits.term);
     parts.extend(notable(point, steps, involved));
     let lost_writes = steps.iter().filter(|step| step.loses_records());
     let forgetful = BTreeSet::from_iter(lost_writes.filter_map(|step| step.node));
@@ -98,26 +98,36 @@ pub(super) fn of(
             falsified.add(Label::of_step(message.content).name, key(ends));
         }
     }
-    for (groups, opening) in [(falsified, "false messages arrived"), (lost, "messages were lost")] {
+    for (groups, opening) in [(falsified, "false messages arrived:"), (lost, "messages were lost:")]
+    {
         let (told, last) = groups.latest();
-        parts.extend((!told.is_empty()).then(|| format!("{opening} ({})", told.join("; "))));
+        parts.extend(told.iter().map(|group| format!("{opening} {group}")));
         prelude.messages.extend(last);
     }
 
     let opening = if has_failed { "On the way" } else { "In the run" };
-    prelude.sentence = (!parts.is_empty()).then(|| format!("{opening}, {}.", parts.join("; ")));
+    prelude.sentence = listed(opening, "Also,", &parts);
     prelude
 }
 
-fn leaders(steps: &[Step]) -> Option<String> {
+/// A sentence for each part. The first begins with `opening`, and the others with `next`.
+fn listed(opening: &str, next: &str, parts: &[String]) -> Option<String> {
+    (!parts.is_empty()).then(|| format!("{opening}, {}.", parts.join(&format!(". {next} "))))
+}
+
+/// The last leaders as one part of a list, if there are any. `term` is the protocol's word for that.
+fn leaders(steps: &[Step], term: &str) -> Vec<String> {
     let mut all = Vec::new();
     for step in steps {
-        if let (Some(term), Some(node)) = (step.term_led(), step.node) {
-            all.push(format!("{node} led term {term} from {}", spoken(step.at.as_millis_f64())));
+        if let (Some(number), Some(node)) = (step.term_led(), step.node) {
+            all.push(format!(
+                "{node} led {term} {number} from {}",
+                spoken(step.at.as_millis_f64())
+            ));
         }
     }
-    let last = all.split_off(all.len().saturating_sub(MOST)).join(", then ");
-    (!last.is_empty()).then_some(last)
+    let last = all.split_off(all.len().saturating_sub(MOST)).join(". Then ");
+    Vec::from_iter((!last.is_empty()).then_some(last))
 }
 
 /// The last of the rare cases that the protocol itself has marked at these nodes, such as a suspicion or a deletion.
@@ -227,7 +237,7 @@ pub(super) fn of_machines(steps: &[Step]) -> Option<String> {
         }
     }
     let last = parts.split_off(parts.len().saturating_sub(MOST));
-    (!last.is_empty()).then(|| format!("On the way, {}.", last.join("; ")))
+    listed("On the way", "Then", &last)
 }
 
 /// The last lines of the programs that printed last.
@@ -242,5 +252,5 @@ pub(super) fn last_printed(steps: &[Step]) -> Option<String> {
             parts.insert(0, format!("{node} printed “{}” at {at}", excerpt(line)));
         }
     }
-    (!parts.is_empty()).then(|| format!("Last of all, {}.", and(&parts)))
+    listed("Near the end", "Then", &parts)
 }

@@ -222,7 +222,7 @@ fn worded(point: &Point, step: &Step, text: &str) -> String {
     let with_ends = step.with_ends(text);
     match (step.kind, &step.detail) {
         (_, Detail::Announced(ProtocolEvent::Leader { term })) => {
-            format!("{node}leads (term {term})")
+            format!("{node}leads ({} {term})", point.entry.traits.term)
         }
         (StepKind::Boot, _) if step.event == 0 => format!("{node}starts"),
         (StepKind::Boot, _) => format!("{node}restarts"),

@@ -42,6 +42,8 @@ pub struct Traits {
     /// The most nodes with which a run under default settings ends within 4 GB. The program estimates the
     /// memory of a larger cluster before it runs.
     pub most_nodes: u32,
+    /// Its own word for the term of a [leader](crate::protocol_event::ProtocolEvent::Leader), such as `view`.
+    pub term: &'static str,
 }
 
 impl Traits {
@@ -59,5 +61,6 @@ impl Traits {
         hands_over: false,
         event_cost: 1,
         most_nodes: u32::MAX,
+        term: "term",
     };
 }
