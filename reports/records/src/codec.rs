@@ -10,6 +10,9 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 
+use base64::Engine as _;
+use base64::alphabet::URL_SAFE;
+use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
 use sim_core::checker::Class;
 use sim_core::gauge::CurvePoint;
 use sim_core::id::NodeId;
@@ -510,53 +513,22 @@ pub fn take(bytes: &[u8]) -> Option<(u64, &[u8])> {
 }
 
 /// The digits of RFC 4648, section 5, which mean nothing to CSV, shells and URLs.
-const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+static DIGITS: GeneralPurpose =
+    GeneralPurpose::new(&URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
 /// Three bytes as four digits, without padding.
 pub fn base64(bytes: &[u8]) -> String {
-    digits(bytes, DIGITS)
+    DIGITS.encode(bytes)
 }
 
-/// The same with padding and the digits that browsers read (RFC 4648, section 4).
-pub fn padded_base64(bytes: &[u8]) -> String {
-    let mut all = *DIGITS;
-    (all[62], all[63]) = (b'+', b'/');
-    digits(bytes, &all) + ["", "==", "="][bytes.len() % 3]
-}
-
-fn digits(bytes: &[u8], all: &[u8; 64]) -> String {
-    let mut text = Vec::with_capacity(bytes.len().div_ceil(3) * 4);
-    for chunk in bytes.chunks(3) {
-        let byte = |at: usize| chunk.get(at).map_or(0, |byte| usize::from(*byte));
-        let word = byte(0) << 16 | byte(1) << 8 | byte(2);
-        text.extend_from_slice(&[18, 12, 6, 0].map(|shift| all[word >> shift & 63]));
-    }
-    text.truncate((bytes.len() * 4).div_ceil(3));
-    String::from_utf8(text).expect("the digits are ASCII")
-}
-
-/// The bytes of such digits; `None` if there is another character.
+/// The whole bytes of such digits; `None` if there is another character.
 pub fn unbase64(text: &str) -> Option<Vec<u8>> {
-    let mut bytes = Vec::with_capacity(text.len() / 4 * 3 + 2);
-    for chunk in text.as_bytes().chunks(4) {
-        let mut word = 0;
-        for (at, digit) in chunk.iter().enumerate() {
-            word |= value(*digit)? << (18 - 6 * at);
-        }
-        bytes.extend(&word.to_be_bytes()[1..chunk.len()]);
-    }
-    Some(bytes)
-}
-
-const fn value(digit: u8) -> Option<u32> {
-    Some(match digit {
-        b'A'..=b'Z' => digit - b'A',
-        b'a'..=b'z' => digit - b'a' + 26,
-        b'0'..=b'9' => digit - b'0' + 52,
-        b'-' => 62,
-        b'_' => 63,
-        _ => return None,
-    } as u32)
+    // The engine refuses a last digit that completes no byte.
+    let whole = match text.len() % 4 {
+        1 => text.strip_suffix(|last: char| URL_SAFE.as_str().contains(last))?,
+        _ => text,
+    };
+    DIGITS.decode(whole).ok()
 }
 
 /// The length of a slice of the timeline, in nanoseconds.

@@ -107,16 +107,7 @@ impl Page<'_> {
 }
 #[cfg(test)]
 mod tests {
-    use records::codec::padded_base64 as base64;
-
     use super::*;
-
-    #[test]
-    fn bytes_are_written_in_base_64_as_the_standard_has_it() {
-        let words = ["", "f", "fo", "foo", "foob", "fooba", "foobar"];
-        let written = words.map(|word| base64(word.as_bytes()));
-        assert_eq!(written, ["", "Zg==", "Zm8=", "Zm9v", "Zm9vYg==", "Zm9vYmE=", "Zm9vYmFy"]);
-    }
 
     #[test]
     fn what_people_write_stays_text() {

@@ -2,9 +2,9 @@
 
 use std::fmt::Write as _;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use miniz_oxide::deflate::compress_to_vec;
 use rayon::prelude::*;
-use records::codec::padded_base64 as base64;
 
 use super::{View, escaped};
 
@@ -14,7 +14,7 @@ pub(super) fn html(views: &[View]) -> String {
         _ = writeln!(page, "<option value=\"{place}\">{}</option>", escaped(&view.name));
     }
     page.push_str(VIEWER[1]);
-    let pack = |view: &View| base64(&compress_to_vec(view.document.as_bytes(), 3));
+    let pack = |view: &View| BASE64_STANDARD.encode(compress_to_vec(view.document.as_bytes(), 3));
     let packed: Vec<String> = views.par_iter().with_max_len(1).map(pack).collect();
     for (View { note, .. }, packed) in views.iter().zip(packed) {
         _ = writeln!(

@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use rayon::prelude::*;
-use records::codec::padded_base64 as base64;
 use sha2::{Digest as _, Sha256};
 
 use super::{Expected, View, escaped, figure, regions, strip, viewer};
@@ -33,7 +33,7 @@ impl Writer {
     /// A page with this title.
     pub fn new(title: &str) -> Self {
         let (title, digest, [light, dark]) =
-            (escaped(title), base64(&Sha256::digest(SCRIPT)), page_colours());
+            (escaped(title), BASE64_STANDARD.encode(Sha256::digest(SCRIPT)), page_colours());
         Self(format!(
             "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
              <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\

@@ -86,6 +86,16 @@ fn a_word_grows_at_its_end_only_and_older_and_newer_ones_are_read() {
 }
 
 #[test]
+fn spare_bits_are_dropped_and_other_characters_are_refused() {
+    for (digits, text) in [("fn5-Pz8_", "~~~???"), ("Zh", "f"), ("Zm9vY", "foo"), ("Z", "")] {
+        assert_eq!(unbase64(digits).as_deref(), Some(text.as_bytes()), "{digits}");
+    }
+    for wrong in ["Zg==", "+/8", "Zm9v\n", "Zm9é"] {
+        assert_eq!(unbase64(wrong), None, "{wrong}");
+    }
+}
+
+#[test]
 fn no_text_brings_the_reader_down() {
     let point = points("voting/seed-case").remove(0);
     let setup = point.simulation.setup();
