@@ -1,4 +1,7 @@
 //! JSON that passes through unchanged: numbers keep all their digits, and a body the order of its keys.
+//!
+//! `serde_json` does the parsing. Its features for digits and order would change every [`Value`] in a build, and a
+//! `RawValue` keeps the blanks, which would count towards the size of a message.
 
 use std::borrow::Cow;
 
