@@ -218,7 +218,7 @@ pub(crate) fn clean(text: &str) -> String {
     text.chars().map(|c| if shown(c) { c } else { '\u{fffd}' }).collect()
 }
 
-/// A word as a shell takes it.
+/// A word as a shell takes it. `shlex` would quote every `key=value`.
 pub(crate) fn quoted(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=%:,+@".contains(c);
     let word = clean(word);

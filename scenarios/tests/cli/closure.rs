@@ -56,19 +56,7 @@ const LINES: [&str; 22] = [
 
 /// The words of a command, as a shell splits them.
 fn words(line: &str) -> Vec<String> {
-    let (mut words, mut quote, mut is_escaped) = (vec![String::new()], None, false);
-    for letter in line.chars() {
-        match (quote, letter) {
-            _ if std::mem::take(&mut is_escaped) => words.last_mut().unwrap().push(letter),
-            (None, '\\') => is_escaped = true,
-            (None, ' ') => words.push(String::new()),
-            (None, '\'' | '"') => quote = Some(letter),
-            (Some(open), _) if open == letter => quote = None,
-            _ => words.last_mut().unwrap().push(letter),
-        }
-    }
-    words.retain(|word| !word.is_empty());
-    words
+    shlex::Shlex::new(line).collect()
 }
 
 fn run(desk: &Desk, words: &[String], flags: &str) -> Said {

@@ -83,15 +83,7 @@ fn flaws(protocol: &str, said: &Said) -> Vec<String> {
 fn next(said: &Said) -> Vec<String> {
     let line =
         said.out.lines().find_map(|line| line.strip_prefix("next     synod ")).unwrap_or_default();
-    let parts = line.split('\'').enumerate();
-    let words = |(at, part): (usize, &str)| -> Vec<String> {
-        if at % 2 == 1 {
-            vec![part.to_owned()]
-        } else {
-            part.split_whitespace().map(str::to_owned).collect()
-        }
-    };
-    parts.flat_map(words).collect()
+    shlex::split(line).expect(line)
 }
 
 #[test]

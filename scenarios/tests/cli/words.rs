@@ -3,24 +3,17 @@
 use sampling::{is_whole_range, sample};
 use serde_json::Value as Json;
 
-use crate::driver::Desk;
+use crate::driver::{Desk, Said};
 
-/// Splits a line as a shell does, if single quotes are all that it has.
-fn split(line: &str) -> Vec<&str> {
-    let mut words = Vec::new();
-    for (at, piece) in line.split('\'').enumerate() {
-        if at % 2 == 1 {
-            words.push(piece);
-        } else {
-            words.extend(piece.split_whitespace());
-        }
-    }
-    words
+/// Runs a line as a shell does.
+fn run(desk: &Desk, line: &str) -> Said {
+    let words = shlex::split(line).expect(line);
+    desk.synod(&Vec::from_iter(words.iter().map(String::as_str)))
 }
 
 /// The settings, axes and seeds that a line stands for, without their sources.
 fn meaning(desk: &Desk, line: &str) -> Vec<Json> {
-    let said = desk.synod(&split(&format!("explain {line} --format json"))).exits(0);
+    let said = run(desk, &format!("explain {line} --format json")).exits(0);
     let document: Json = serde_json::from_str(&said.out).expect("JSON");
     let settings = document["settings"].as_array().expect("settings").iter();
     let settings = settings.flat_map(|it| [it["path"].clone(), it["value"].clone()]);
@@ -64,7 +57,8 @@ fn help_begins_with_examples_that_run() {
             let line = ["  #", " > ", " | "]
                 .iter()
                 .fold(example, |line, end| line.split(end).next().unwrap_or(line));
-            let mut words = split(line);
+            let words = shlex::split(line).expect(line);
+            let mut words = Vec::from_iter(words.iter().map(String::as_str));
             let few: &[&str] = match words[0] {
                 // These need a program of the user's, so only their flags are checked.
                 "maelstrom" => &["--help"],
@@ -177,7 +171,7 @@ fn systems_stand_for_their_presets() {
     if is_whole_range() {
         for faults in ["kill=leader", "--faults raft/leader-crash"] {
             let line = format!("compare etcd cockroachdb {faults} --seeds 0..1 --no-figures -v");
-            let said = desk.synod(&split(&line));
+            let said = run(&desk, &line);
             assert!(said.out.contains("election_timeout=2s..4s"), "{}{}", said.err, said.out);
         }
     }
@@ -245,14 +239,14 @@ fn a_suggested_command_loads() {
             ("scylla r=1", "quorum-store r=1"),
         ],
     ) {
-        let said = desk.synod(&split(typed));
+        let said = run(&desk, typed);
         assert_eq!(suggested(&said.err), Some(repaired), "{}", said.err);
         assert!([2, 3].contains(&said.code) && said.out.is_empty(), "{typed}");
         meaning(&desk, repaired);
     }
     // Each has a near word with which it would fail again.
     for typed in sample(1, ["raft los=many", "raft crsh=n9", "pbft pre_vot=true"]) {
-        let said = desk.synod(&split(typed)).exits(2);
+        let said = run(&desk, typed).exits(2);
         assert!(!said.err.contains("did you mean"), "{}", said.err);
         assert!(suggested(&said.err).is_some_and(|it| it.starts_with("explain")), "{}", said.err);
     }
@@ -271,7 +265,7 @@ fn errors_quote_what_was_typed() {
         ("raft outage<fast", "outage"),
         ("raft-kv reads=lease", "raft-kv reads=lease"),
     ] {
-        let error = desk.synod(&split(typed)).exits(3).err;
+        let error = run(&desk, typed).exits(3).err;
         let mut lines = error.lines().skip_while(|line| !line.starts_with("1 | "));
         let (line, carets) = (lines.next().expect(&error), lines.next().expect(&error));
         let marked = carets.find('^').expect(&error)..=carets.rfind('^').expect(&error);

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
+use crate::base::diagnostic::quoted;
+
 /// Those of the keys that take a list.
 pub(crate) const LISTS: [&str; 4] = ["file", "agents", "failed", "right"];
 
@@ -90,10 +92,5 @@ pub(super) enum Unscored {
 
 /// An option as a word that a shell takes unchanged.
 pub(super) fn word(key: &str, value: &str) -> String {
-    let word = format!("answers.{key}={value}");
-    if word.chars().all(|it| it.is_ascii_alphanumeric() || "_-.,=/:@".contains(it)) {
-        word
-    } else {
-        format!("'{}'", word.replace('\'', "'\\''"))
-    }
+    quoted(&format!("answers.{key}={value}"))
 }

@@ -1,6 +1,7 @@
 //! The first screen of a sweep.
 
 use records::outage::{self, OUTAGE};
+use shlex::Shlex;
 use sim_core::outcome::Verdict;
 
 use super::differences::SideSettings;
@@ -12,7 +13,7 @@ use crate::findings::saturation::curves;
 use sim_core::settings::Origin;
 
 use super::{Block, Screen, grid, lead, setup, strip, table, typed};
-use crate::base::diagnostic::{clean, clipped};
+use crate::base::diagnostic::{clean, clipped, quoted};
 use crate::findings::budget::Budget;
 use crate::findings::evaluate::{Answer, Debt, Remedy};
 use crate::findings::failure::Failure;
@@ -273,22 +274,18 @@ pub(crate) fn testing(findings: &Findings<'_>, plain: Option<&str>) -> Option<St
         }
         _ => return None,
     };
+    Some(with_setting(plain?, setting))
+}
 
-    // The setting takes the place of the words that contradict it.
-    let key =
-        |word: &str| word.trim_start_matches('\'').split('=').next().unwrap_or_default().to_owned();
-    let mut replaced: Vec<String> = setting.split(' ').map(key).collect();
+/// A command line in which a setting takes the place of the words that contradict it.
+fn with_setting(line: &str, setting: &str) -> String {
+    let key = |word: &str| word.split('=').next().unwrap_or_default().to_owned();
+    let mut replaced: Vec<String> = Shlex::new(setting).map(|word| key(&word)).collect();
     if setting.contains("byzantine=") {
         replaced.extend(["faults", "lie"].map(str::to_owned));
     }
-    let mut is_quoted = false;
-    let ends_word = |letter: char| {
-        is_quoted ^= letter == '\'';
-        letter == ' ' && !is_quoted
-    };
-    let kept: Vec<&str> =
-        plain?.split(ends_word).filter(|word| !replaced.contains(&key(word))).collect();
-    Some(format!("{} {setting}", kept.join(" ")))
+    let kept = Shlex::new(line).filter(|word| !replaced.contains(&key(word)));
+    format!("{} {setting}", Vec::from_iter(kept.map(|word| quoted(&word))).join(" "))
 }
 
 /// The next command, without the program; `dir` names the folder of the sweep.
@@ -332,4 +329,16 @@ pub(crate) fn next(
     }
     let has_leader = findings.aggregates.iter().all(|aggregate| aggregate.has_leader);
     format!("{again} crash={}", if has_leader { "leader" } else { "random" })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::with_setting;
+
+    #[test]
+    fn a_setting_replaces_a_word_that_follows_an_apostrophe() {
+        let team = r"voting 'agents=o'\''neil,code reviewer'";
+        let line = with_setting(&format!("{team} strategy=mute"), "strategy=equivocate");
+        assert_eq!(line, format!("{team} strategy=equivocate"));
+    }
 }
