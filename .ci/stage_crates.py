@@ -20,10 +20,10 @@ CRATES = {
     "reports": ["src"],
     "reports/records": ["src"],
     "scenarios": ["src", "catalog", "mechanisms"],
-    "scenarios/programs": ["src", "go", "js", "python"],
-    "scenarios/synod-test/synod-tracer": ["src"],
-    "scenarios/synod-test/machines": ["src"],
-    "scenarios/synod-test/synod-libc": ["src"],
+    "protocols/maelstrom": ["src", "go", "js", "python"],
+    "protocols/machines/tracer": ["src"],
+    "protocols/machines": ["src"],
+    "protocols/machines/libc": ["src"],
     "scenarios/synod-test": ["src"],
 }
 KEYWORDS = ["simulation", "consensus", "distributed-systems", "fault-injection", "deterministic"]

@@ -208,7 +208,7 @@ fn crates_depend_in_one_direction() {
         ("sim-core", &["protocols", "scenarios", "reports", "benches"][..]),
         ("reports", &["protocols", "scenarios", "benches"]),
         ("scenarios", &["synod-test", "synod-libc"]),
-        ("scenarios/synod-test/synod-tracer", &["synod-libc", "tokio"]),
+        ("protocols/machines/tracer", &["synod-libc", "tokio"]),
         ("protocols", &["scenarios", "reports", "benches"]),
         ("protocols/problems", &["protocols", "scenarios", "reports", "benches"]),
     ] {

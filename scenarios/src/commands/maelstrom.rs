@@ -144,7 +144,7 @@ pub(crate) fn build_go(arguments: &[OsString]) -> Result<u8, Error> {
 }
 
 #[cfg(all(unix, feature = "programs"))]
-use programs::{go_builder, keeps_virtual_time};
+use ::maelstrom::{go_builder, keeps_virtual_time};
 
 #[cfg(not(all(unix, feature = "programs")))]
 fn keeps_virtual_time(_: &[String]) -> Result<bool, String> {

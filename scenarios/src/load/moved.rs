@@ -101,7 +101,7 @@ pub(crate) fn scenario_opened_from(file: &Path, text: &str) -> String {
 
 fn digest(_file: &Path) -> Option<String> {
     #[cfg(all(unix, feature = "programs"))]
-    return programs::digest(_file);
+    return maelstrom::digest(_file);
     #[cfg(not(all(unix, feature = "programs")))]
     None
 }

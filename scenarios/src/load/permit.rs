@@ -13,12 +13,12 @@ pub(crate) const ALLOW: &str = "--allow-commands";
 /// Notes that stored results were opened. No program is started after that, unless a command [admits](admit) it.
 pub(crate) fn distrust() {
     #[cfg(all(unix, feature = "programs"))]
-    programs::permit::distrust();
+    maelstrom::permit::distrust();
 }
 
 pub(crate) fn admit() {
     #[cfg(all(unix, feature = "programs"))]
-    programs::permit::admit();
+    maelstrom::permit::admit();
 }
 
 /// Whether a run of this point executes commands.
@@ -30,7 +30,7 @@ pub(crate) fn has_commands(point: &Point) -> bool {
 pub(crate) fn is_withheld(point: &Point) -> bool {
     #[cfg(all(unix, feature = "programs"))]
     if point.entry.name == super::program::PROGRAM {
-        return !programs::permit::may_execute();
+        return !maelstrom::permit::may_execute();
     }
     has_commands(point) && !point.simulation.facts().is_repeatable
 }

@@ -24,7 +24,7 @@ pub(crate) fn has_folder(kind: Option<&str>) -> bool {
 /// The entry of a program with these settings; `None` if this build starts no programs.
 pub(crate) fn entry(_protocol: &Settings) -> Option<&'static Entry> {
     #[cfg(all(unix, feature = "programs"))]
-    return Some(programs::entry(_protocol));
+    return Some(maelstrom::entry(_protocol));
     #[cfg(not(all(unix, feature = "programs")))]
     None
 }
@@ -36,7 +36,7 @@ pub(crate) fn logs(
     _seed: u64,
 ) -> Vec<(sim_core::id::NodeId, String)> {
     #[cfg(all(unix, feature = "programs"))]
-    return programs::logs(_simulation, _seed);
+    return maelstrom::logs(_simulation, _seed);
     #[cfg(not(all(unix, feature = "programs")))]
     Vec::new()
 }
@@ -63,7 +63,7 @@ pub(crate) fn place(reference: &str, beside: Option<&Path>) -> Result<String, Er
     let folder = beside.unwrap_or(Path::new("")).join(folder);
     let folder = fs::canonicalize(&folder).map_err(Error::io("find", &folder))?;
     #[cfg(all(unix, feature = "programs"))]
-    let files = json!(programs::digests(&folder, &_command));
+    let files = json!(maelstrom::digests(&folder, &_command));
     #[cfg(not(all(unix, feature = "programs")))]
     let files = json!({});
     for name in files.as_object().into_iter().flat_map(serde_json::Map::keys) {

@@ -222,7 +222,7 @@ test("an election can be stepped and played", async () => {
 });
 
 test("the output of a program stands beside its lanes", async () => {
-  const { page, wrong } = await open(page_of_run("store", resolve(__dirname, "../../programs/examples/store.toml")));
+  const { page, wrong } = await open(page_of_run("store", resolve(__dirname, "../../../protocols/maelstrom/examples/store.toml")));
   assert.match(await page.textContent("#lines"), /n0: recovered 0 keys.*n0: recovered \d+ keys/);
   const [lanes, output] = [await page.locator("#stage").boundingBox(), await page.locator("#output").boundingBox()];
   assert.ok(output.x >= lanes.x + lanes.width && output.y < lanes.y + 50);

@@ -50,7 +50,7 @@ fn desk(test: &str, interpreter: &str) -> Desk {
     require(interpreter);
     let desk = Desk::new(test).verbatim();
     std::fs::create_dir(desk.path("own")).expect("a folder");
-    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/examples");
+    let examples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../protocols/maelstrom/examples");
     for name in ["store.py", "store.toml", "broadcast.js", "broadcast.toml"] {
         std::fs::copy(examples.join(name), desk.path("own").join(name)).expect("an example");
     }
@@ -230,7 +230,7 @@ fn suites_reports_and_lists_know_programs() {
 #[ignore = "needs go"]
 fn go_runs_in_virtual_time_with_the_library_and_without() {
     let desk = desk("program-go", "go");
-    let go = Path::new(env!("CARGO_MANIFEST_DIR")).join("programs/go");
+    let go = Path::new(env!("CARGO_MANIFEST_DIR")).join("../protocols/maelstrom/go");
     let build = |command: &mut Command, source: &Path| {
         let built =
             command.arg("-o").arg(desk.path("own/node")).arg(source).current_dir(&go).status();
