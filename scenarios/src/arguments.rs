@@ -15,11 +15,11 @@ use crate::base::edit::{Edit, Edits};
 use crate::base::error::Error;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::{ExtraRuns, Terminal};
-use crate::debug::shrink::{MOST_TRIES, OTHERS};
 use crate::formats::history::choice::Object;
 use crate::runs::precision::Precision;
 use crate::runs::shard::Shard;
 use crate::runs::verify::Verify;
+use crate::search::shrink::{MOST_TRIES, OTHERS};
 
 pub(crate) use self::words::{Color, Export, Format, Topic};
 pub(crate) use self::words::{Listing, step_kinds};

@@ -219,9 +219,10 @@ mod tests {
                 meaning.edits.set,
             );
 
-            let mut task = crate::testing::Task::new(crate::load::point::entry(protocol).unwrap());
+            let mut task =
+                crate::search::task::Task::new(crate::load::point::entry(protocol).unwrap());
             task.settings = arguments.split(' ').map(str::to_owned).collect();
-            let of_test = crate::testing::words::read(&task).unwrap().0.points[0].resolved();
+            let of_test = crate::search::task::words::read(&task).unwrap().0.points[0].resolved();
             assert_eq!(of_test, of_command.unwrap().points[0].resolved(), "{arguments}");
             let value = crate::load::point::at(&of_test, path).expect(path).to_string();
             assert!(value.contains(expected), "{arguments}: {value}");

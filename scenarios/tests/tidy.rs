@@ -100,8 +100,10 @@ fn first_steps(list: &str) -> Vec<String> {
 }
 
 /// The groups of `scenarios/src`, lowest first.
-const GROUPS: [&str; 10] =
-    ["base", "formats", "team", "systems", "load", "runs", "debug", "findings", "output", "study"];
+const GROUPS: [&str; 11] = [
+    "base", "formats", "team", "systems", "load", "runs", "search", "tell", "findings", "output",
+    "study",
+];
 
 /// Only then does the order of the root tell which layer a file of `scenarios` may use.
 #[test]
@@ -417,7 +419,7 @@ fn literal_paths(code: &str) -> Vec<String> {
 /// A misspelt path would silently give no value.
 #[test]
 fn above_the_loader_keys_are_named_by_their_declarations() {
-    let above = ["commands/", "findings/", "debug/", "output/", "study/", "short_form"];
+    let above = ["commands/", "findings/", "search/", "tell/", "output/", "study/", "short_form"];
     for (path, code) in code_of_scenarios() {
         if above.iter().any(|folder| path.starts_with(folder)) {
             assert_eq!(literal_paths(&code), [""; 0], "{path}: use a key of `base::key`");

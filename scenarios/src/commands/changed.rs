@@ -9,7 +9,6 @@ use sim_core::trace::Step;
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, painted};
-use crate::debug::reproduce::TracedRun;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::runs::divergence::brief;
@@ -17,6 +16,7 @@ use crate::runs::plan_file::PlanFile;
 use crate::runs::rerun::StoredRow;
 use crate::runs::results::ENGINE;
 use crate::runs::run_file::{Finding, RunFile};
+use crate::tell::reproduce::TracedRun;
 
 use super::shown::Shown;
 

@@ -12,11 +12,11 @@ use crate::base::key;
 use crate::base::numbers::capitalised;
 use crate::base::overwrite::Output;
 use crate::base::terminal::{Terminal, plural, wrapped};
-use crate::debug::explore::{Failure, Found, Task, search};
-use crate::debug::shrink::file_of;
 use crate::load::expect::Claim;
 use crate::load::identity::identity;
 use crate::load::point::{Point, plain};
+use crate::search::explore::{Failure, Found, Task, search};
+use crate::search::shrink::file_of;
 
 /// What stands in the place of the scenario's settings: the order of events replaces its delays and its
 /// faults.

@@ -12,9 +12,6 @@ use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::registry;
 use crate::base::terminal::{Terminal, plural};
-use crate::debug::export::mermaid;
-use crate::debug::reproduce::TracedRun;
-use crate::debug::shrink::{self, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
 use crate::load::permit::{flag_for, is_withheld};
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
@@ -22,6 +19,9 @@ use crate::runs::plan::Plan;
 use crate::runs::plan_file::PlanFile;
 use crate::runs::results::{ENGINE, Folder};
 use crate::runs::run_file::{one_point, text_of};
+use crate::search::shrink::{self, MOST_TRIES, OTHERS, Task, headline, regression_test, sentence};
+use crate::tell::export::mermaid;
+use crate::tell::reproduce::TracedRun;
 
 pub(crate) use super::failure::Failure;
 use super::outcome::with_options;
@@ -308,7 +308,7 @@ pub(crate) fn lines(
         let Some(Kept { trace, smaller }) = kept else {
             let (scenario, point) = (plan.scenario_of(failure.point), &plan.points[failure.point]);
             let command =
-                crate::debug::reproduce::trace_command(scenario, point, edits, failure.seed);
+                crate::tell::reproduce::trace_command(scenario, point, edits, failure.seed);
             lines.push(format!("      trace   {command}"));
             continue;
         };

@@ -18,14 +18,12 @@ use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::registry::program;
 use crate::base::terminal::Terminal;
-use crate::debug::search::necessity::Necessity;
-use crate::debug::search::{
-    Budget, Corpus, Display, Finding, Observer, Report, Request, Search, Watch,
-};
-use crate::debug::shrink::kept_point;
+use crate::commands::machines::search::Options;
 use crate::load::scenario::{self, Scenario};
 use crate::runs::results::RESULTS;
-use crate::testing::machines::Options;
+use crate::search::necessity::Necessity;
+use crate::search::shrink::kept_point;
+use crate::search::{Budget, Corpus, Display, Finding, Observer, Report, Request, Search, Watch};
 
 /// The work of a search, in events of Raft: about a minute on two cores.
 const SEARCH: u64 = 170_000_000;
@@ -41,10 +39,12 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
 
     let budget = match (args.events, args.max_time) {
         (Some(events), _) => Budget { events, ..Budget::ENDLESS },
-        (None, None) => match crate::testing::machines::written_runs(&scenario.points[0]) {
-            Some(runs) => Budget::of_file(Some(runs)),
-            None => Budget { work: SEARCH, ..Budget::ENDLESS },
-        },
+        (None, None) => {
+            match crate::commands::machines::search::written_runs(&scenario.points[0]) {
+                Some(runs) => Budget::of_file(Some(runs)),
+                None => Budget { work: SEARCH, ..Budget::ENDLESS },
+            }
+        }
         (None, Some(_)) => Budget::ENDLESS,
     };
     let (name, stopped) = (clean(&scenario.name), super::threads::interruption());

@@ -13,11 +13,11 @@ use crate::base::overwrite::{self, Output};
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
-use crate::debug::shrink::in_toml;
 use crate::load::as_written::{self, FROM_ENV};
 use crate::load::program::seen_from;
 use crate::load::scenario;
 use crate::runs::results::slug;
+use crate::search::shrink::in_toml;
 
 #[derive(clap::Args)]
 pub(crate) struct JobArgs {

@@ -1,8 +1,12 @@
 //! Which commands execute the programs of a scenario, and their search.
 
+pub(super) mod folder;
+pub(super) mod search;
+
 use serde_json::Value as Json;
 use sim_core::progress::Probe;
 
+use self::search::{Options, Searched};
 use crate::arguments::{Format, StoredArgs};
 use crate::base::diagnostic::{clean, quoted};
 use crate::base::error::Error;
@@ -11,12 +15,11 @@ use crate::base::lists::push_new;
 use crate::base::pool::pool;
 use crate::base::terminal::Terminal;
 use crate::base::values::{inline, text};
-use crate::debug::policy::Policy;
 use crate::load::permit::{self, ALLOW, has_commands};
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::runs::watch::watched;
-use crate::testing::machines::{self, Options, Searched};
+use crate::search::policy::Policy;
 
 /// The same as [`admit`] for stored points. Anybody may have sent those, so their commands are shown, and need a flag.
 pub(super) fn admit_stored(points: &[Point], args: &StoredArgs) -> Result<(), Error> {
@@ -95,7 +98,7 @@ pub(super) fn search(
     terminal: &mut Terminal,
 ) -> Result<(Searched, Vec<Error>), Error> {
     let threads = pool(jobs)?;
-    let mut searched = threads.install(|| machines::search(scenario, options))?;
+    let mut searched = threads.install(|| search::search(scenario, options))?;
     let mut unwritten = Vec::new();
     if searched.has_failed() {
         unwritten.extend(tell(&searched, format, terminal).err());

@@ -10,7 +10,6 @@ use crate::arguments::{Format, ReplayArgs, StoredArgs};
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, painted};
-use crate::debug::reproduce::TracedRun;
 use crate::findings::evaluate::{self, worst};
 use crate::load::point::Point;
 use crate::load::scenario::{Scenario, selection};
@@ -18,6 +17,7 @@ use crate::runs::divergence::{first, first_step, sentence, steps_of};
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results::{self, ENGINE};
 use crate::runs::run_file::{Finding, RunFile};
+use crate::tell::reproduce::TracedRun;
 
 use super::changed::{self, Parting};
 use super::made_on;

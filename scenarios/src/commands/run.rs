@@ -119,7 +119,7 @@ pub(crate) fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Re
     }
     terminal.exact(&format!(
         "next     {}",
-        crate::debug::reproduce::trace_command(scenario, point, &laid.edits(), seed)
+        crate::tell::reproduce::trace_command(scenario, point, &laid.edits(), seed)
     ))?;
     Ok(code)
 }

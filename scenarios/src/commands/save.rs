@@ -15,7 +15,6 @@ use crate::base::setting_names::{SHORT, first_step, short_setting};
 use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
-use crate::debug::shrink::in_toml;
 use crate::load::catalog::PROTOCOL;
 use crate::load::curve;
 use crate::load::derived::Assumed;
@@ -28,6 +27,7 @@ use crate::load::program::seen_from;
 use crate::load::scenario::{self, Scenario};
 use crate::load::variant::{SET, Variant};
 use crate::runs::resolved;
+use crate::search::shrink::in_toml;
 use crate::systems;
 
 /// Writes the file, unless there is one of that name.

@@ -18,15 +18,15 @@ use crate::base::diagnostic::{clean, did_you_mean};
 use crate::base::error::Error;
 use crate::base::terminal::{Terminal, painted};
 use crate::base::values::pretty;
-use crate::debug::export::history::{Form, history};
-use crate::debug::export::past::causal_past;
-use crate::debug::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
-use crate::debug::reproduce::TracedRun;
 use crate::load::label::with_names;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::runs::run_file::{Chain, RunFile};
 use crate::team::names::Names;
+use crate::tell::export::history::{Form, history};
+use crate::tell::export::past::causal_past;
+use crate::tell::export::{TraceSelection, mermaid, ndjson, perfetto, schedule, shiviz, text};
+use crate::tell::reproduce::TracedRun;
 
 /// The view with the nodes that `--node` names. Refuses those that the run does not have. Clients on the network are
 /// nodes too, with the numbers after those of the cluster.

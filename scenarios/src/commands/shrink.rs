@@ -13,8 +13,6 @@ use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::overwrite::{self, CommandScope, Output};
 use crate::base::terminal::Terminal;
-use crate::debug::shrink::{self, Case, Limit, Shrunk, Task, headline, sentence};
-use crate::debug::shrink::{Source, Unwritten};
 use crate::load::case;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
@@ -22,6 +20,8 @@ use crate::runs::plan_file::PlanFile;
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results;
 use crate::runs::table::assumptions;
+use crate::search::shrink::{self, Case, Limit, Shrunk, Task, headline, sentence};
+use crate::search::shrink::{Source, Unwritten};
 
 /// Shrinks one run, and writes the scenario that is left.
 ///

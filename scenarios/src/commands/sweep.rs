@@ -119,7 +119,11 @@ fn store(
     while has_rounds && result.kept < result.made && result.made <= opened.replaced {
         result = gather(&job, &stopped, terminal)?;
     }
-    let logs = crate::testing::folder::keep_cancelled(&args.out, &plan.scenarios[0], &plan.points);
+    let logs = crate::commands::machines::folder::keep_cancelled(
+        &args.out,
+        &plan.scenarios[0],
+        &plan.points,
+    );
     logs.iter().for_each(|line| terminal.warn(line));
     plan.seeds = result.seeds.clone();
     // The manifest names the versions that made runs. A shard knows only its own runs.

@@ -21,7 +21,7 @@ use crate::base::sources::Sources;
 use crate::base::status::Status;
 use crate::base::stopwatch::Stopwatch;
 use crate::base::terminal::Terminal;
-use crate::debug::export::mermaid;
+use crate::commands::machines::search::{self as machines, Searched};
 use crate::findings::evaluate::{Answer, worst};
 use crate::formats::input::listed;
 use crate::load::point::Point;
@@ -37,14 +37,14 @@ use crate::runs::results::{self, ENGINE, Folder, Lock, RESULTS};
 use crate::study::Study;
 use crate::study::further::FIRST_SEEDS;
 use crate::study::run::Runner;
-use crate::testing::machines::{self, Searched};
+use crate::tell::export::mermaid;
 
 use super::gather::SweepJob;
 use super::manifest::{Ending, Manifest};
 use super::screen::{self, Screen};
 use super::tables::Tables;
 use super::{curve, honoured};
-use crate::debug::reproduce::TracedRun;
+use crate::tell::reproduce::TracedRun;
 
 /// Seconds from which on the end of a scenario is told at once.
 const SLOW_S: f64 = 2.0;
@@ -526,7 +526,7 @@ fn one(
     let evidence = &runs.evidence[..];
     let tried = Tried { plan, sources, folds, evidence, judgements, code, seconds };
     let repro = |point: usize, seed: u64| {
-        crate::debug::reproduce::trace_command(
+        crate::tell::reproduce::trace_command(
             &plan.scenarios[0],
             &plan.points[point],
             &recipe.edits(),

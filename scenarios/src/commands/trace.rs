@@ -5,8 +5,8 @@ mod page;
 
 use std::path::{Path, PathBuf};
 
-use crate::debug::account::Account;
 use crate::output::screen::Screen;
+use crate::tell::account::Account;
 use sim_core::outcome::{Outcome, Verdict};
 
 use crate::arguments::{Format, ScenarioArgs, TraceArgs, ViewArgs};
@@ -17,16 +17,17 @@ use crate::base::overwrite::{self, Output};
 use crate::base::registry::program;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
-use crate::debug::export::record::{self, Page};
-use crate::debug::reproduce::{TracedRun, uncaught};
-use crate::debug::shrink::{expected_at, judged};
+use crate::commands::machines::{folder, search as machines};
 use crate::load::permit::flag_for;
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results;
 use crate::runs::run_file::{RunFile, text_of};
-use crate::testing::{folder, machines, story};
+use crate::search::shrink::{expected_at, judged};
+use crate::tell::export::record::{self, Page};
+use crate::tell::failure;
+use crate::tell::reproduce::{TracedRun, uncaught};
 
 use super::honoured;
 use super::shown::{Shown, with_nodes};
@@ -71,7 +72,7 @@ pub(crate) fn trace(
     if wants_story && point.simulation.programs().is_some() && args.save.is_none() && !wants_chart {
         let (outcome, trace) = uncaught(seed, || point.simulation.trace(seed))?;
         let (nodes, style) = (point.simulation.setup().nodes, machines::style(&point, "--all"));
-        let [headline, events] = story::of_run(&outcome, &trace.steps, nodes, &style);
+        let [headline, events] = failure::of_run(&outcome, &trace.steps, nodes, &style);
         terminal.exact(&headline)?;
         if outcome.first_violation().is_some() {
             let mut screen = Screen::default();
@@ -190,7 +191,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
         let seed = super::seed(*seed, &scenario, terminal);
         let again = match terminal.plain_words() {
             Some(words) => format!("{} trace {words} --seed {seed}", program()),
-            None => crate::debug::reproduce::trace_command(&scenario, &point, &over.edits(), seed),
+            None => crate::tell::reproduce::trace_command(&scenario, &point, &over.edits(), seed),
         };
         return Ok(Chosen { scenario, point, place: 0, seed, again });
     }
@@ -212,7 +213,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
 #[cfg(feature = "charts")]
 fn chart((point, run): (&Point, &TracedRun), view: &ViewArgs, file: &Path) -> Result<(), Error> {
     use super::figure;
-    let mut recorder = crate::debug::course::Recorder::new(point, u64::MAX);
+    let mut recorder = crate::tell::course::Recorder::new(point, u64::MAX);
     run.stream(point, &mut recorder)?;
     let (course, experience) = crate::findings::pictured::finish(recorder, point, &run.outcome);
     let (mut window, ended) = (course.overview(), run.outcome.ended);

@@ -2,9 +2,9 @@
 
 use sim_core::outcome::{Outcome, Verdict};
 
-use crate::debug::shrink;
 use crate::runs::plan::Plan;
 use crate::runs::sweep::RunResult;
+use crate::search::shrink;
 
 /// A run that failed, as it is told at once.
 pub(crate) struct Failure {

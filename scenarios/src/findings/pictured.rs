@@ -10,8 +10,8 @@ use super::experience::{Experience, aggregate_of};
 use super::failure::Failure;
 use super::outage::Waits;
 use super::sweep::Findings;
-use crate::debug::course::{Course, Recorder};
 use crate::load::point::Point;
+use crate::tell::course::{Course, Recorder};
 
 /// The bound of the run, in events of Raft. Reading its steps takes several times as long as the run itself.
 const MOST_EVENTS: u64 = 400_000;

@@ -10,11 +10,11 @@ use sim_core::time::Time;
 use super::screen::{self, Block, Screen};
 use crate::base::error::Error;
 use crate::base::registry;
-use crate::debug::account::Account;
-use crate::debug::export::space_time::{MOST_STEPS, Run};
-use crate::debug::reproduce::Explained;
 use crate::load::permit;
 use crate::load::point::Point;
+use crate::tell::account::Account;
+use crate::tell::export::space_time::{MOST_STEPS, Run};
+use crate::tell::reproduce::Explained;
 
 /// So few requests show no pattern, and the diagram has each of them.
 const FEW_REQUESTS: usize = 12;

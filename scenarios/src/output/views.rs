@@ -8,7 +8,6 @@ use reports::row::{Point as Row, Runs};
 
 use crate::base::error::Error;
 use crate::base::numbers::amount;
-use crate::debug::export::space_time::{MOST_STEPS, Run};
 use crate::findings::typical;
 use crate::load::label::Labels;
 use crate::load::point::Point;
@@ -17,8 +16,9 @@ use crate::runs::plan::Plan;
 use crate::runs::rerun::StoredRow;
 use crate::runs::results::ENGINE;
 use crate::runs::run_file::{RunFile, one_point};
+use crate::tell::export::space_time::{MOST_STEPS, Run};
 
-use crate::debug::reproduce::TracedRun;
+use crate::tell::reproduce::TracedRun;
 
 /// Steps of all runs but the first failure: a page that holds many is to stay small, and to be there soon.
 const FEW_STEPS: usize = 100_000;

@@ -62,7 +62,7 @@ mod tests {
     use sim_core::trace::{EventKind, Link, StepKind};
 
     use super::*;
-    use crate::debug::sample::own;
+    use crate::tell::sample::own;
 
     /// Events 0 to 3, a millisecond apart; a timer goes off in each, and n1 says two things in 2.
     fn trace() -> Trace {

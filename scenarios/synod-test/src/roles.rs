@@ -11,7 +11,7 @@
 //! if one other node then serves those clients alone, they fail over, and it was no step.
 
 use machines::System;
-use scenarios::testing::{self, Task};
+use scenarios::task::{self, Task};
 use sim_core::id::NodeId;
 use sim_core::time::{Duration, Time};
 
@@ -48,7 +48,7 @@ pub(crate) fn stricter_settings(task: &Task) -> Result<Vec<String>, String> {
         format!("requests={}", OPERATIONS * system.nodes.len()),
         format!("linger={}", longest + system.timescale()),
     ];
-    testing::run_with_faults(task, &changes, &[])?;
+    task::run_with_faults(task, &changes, &[])?;
 
     let (roles, mut settings) = (system.roles(), Vec::new());
     if (doubts_service || !always_left.is_empty())
@@ -80,14 +80,14 @@ fn has_no_successor(task: &Task, changes: &[String]) -> Result<bool, String> {
     let [only] = Vec::from_iter(servers)[..] else { return Ok(false) };
 
     // The clients then go on until one succeeds, so a successor has all the time that recovery allows.
-    testing::run_with_faults(task, changes, &kill(only))?;
+    task::run_with_faults(task, changes, &kill(only))?;
     Ok(system.roles().servers.iter().all(|server| *server == only))
 }
 
 /// Whether the clients of a dead node are served by one other node.
 fn is_replaced(node: NodeId, task: &Task, changes: &[String]) -> Result<bool, String> {
     let changes = [changes, &[format!("workload.start={}", time_of_kill())]].concat();
-    testing::run_with_faults(task, &changes, &kill(node))?;
+    task::run_with_faults(task, &changes, &kill(node))?;
     Ok(System::current().roles().replaced.contains(&node))
 }
 

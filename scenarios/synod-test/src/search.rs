@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, Once};
 use std::time::Duration;
 
 use machines::{System, logs};
-use scenarios::testing::story::Style;
-use scenarios::testing::{self, Counterexample, Task, summary};
+use scenarios::failure::Style;
+use scenarios::task::{self, Counterexample, Task, summary};
 use sim_core::time::Time;
 
 use crate::test::{Passed, conclude, in_own_thread};
@@ -131,13 +131,13 @@ fn search(mut system: System, mut task: Task, name: &str) -> Result<Passed, Stri
     task.settings.extend(system.programs().next().map(|_| "protocol.programs=true".to_owned()));
     let (system, _subscribed) = (Arc::new(system), logs::subscribe());
     system.install();
-    let mut found = testing::search(&task)?;
+    let mut found = task::search(&task)?;
     if found.counterexample.is_none() && found.difference.is_none() {
         let stricter = crate::roles::stricter_settings(&task)?;
         if !stricter.is_empty() {
             task.settings.extend(stricter);
             system.seen().evidence = Default::default();
-            found = testing::search(&task)?;
+            found = task::search(&task)?;
         }
     }
     let fatal = system.seen().fatal.clone();

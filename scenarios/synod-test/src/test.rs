@@ -7,8 +7,8 @@ use std::sync::mpsc;
 use std::time::Duration;
 use std::{env, fmt, thread};
 
-use scenarios::testing::story::{self, Style};
-use scenarios::testing::{self, Found, Task, summary};
+use scenarios::failure::{self, Style};
+use scenarios::task::{self, Found, Task, summary};
 use sim_core::protocol::Protocol;
 use sim_core::simulation::Entry;
 use sim_core::trial::SEED_VARIABLE;
@@ -200,7 +200,7 @@ impl Test {
         let results = in_own_thread(self.task, move |task| {
             let mut style = Style::default();
             style.causes = CAUSES.to_owned();
-            conclude(&testing::search(&task)?, style, &name)
+            conclude(&task::search(&task)?, style, &name)
         });
         results.and_then(|it| it.recv().expect("the thread sends its result")).map_err(Failure)
     }
@@ -212,7 +212,7 @@ pub(crate) fn in_own_thread(
     search: impl FnOnce(Task) -> Result<Passed, String> + Send + 'static,
 ) -> Result<mpsc::Receiver<Result<Passed, String>>, String> {
     let (sender, results) = mpsc::channel();
-    testing::spawn(task.entry, move || {
+    task::spawn(task.entry, move || {
         panics::capture();
         let result = scenarios::guard::shielded(|| search(task));
         let _ = sender.send(result.unwrap_or_else(|text| Err(panics::take().unwrap_or(text))));
@@ -234,7 +234,7 @@ pub(crate) fn conclude(found: &Found, style: Style<'_>, test: &str) -> Result<Pa
     style.whole = format!("{EVENTS_VARIABLE}=all");
 
     let Found { runs, undecided, replayed, .. } = *found;
-    if let Some(text) = story::failure(found, &style) {
+    if let Some(text) = failure::message(found, &style) {
         found.notes.iter().for_each(|note| println!("{note}"));
         return Err(text);
     }

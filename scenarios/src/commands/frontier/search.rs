@@ -257,7 +257,7 @@ impl<'a> Search<'a> {
             laid.set.extend(self.settings([cell.x, cell.y], attack));
             let scenario = &plan.scenarios[result.number];
             let command =
-                |seed| crate::debug::reproduce::trace_command(scenario, result.point, &laid, seed);
+                |seed| crate::tell::reproduce::trace_command(scenario, result.point, &laid, seed);
             let command = seed.map_or_else(String::new, command);
             *worst = Worst { attack: attack.clone(), broken, seed, command };
         }

@@ -6,15 +6,15 @@ use crate::base::diagnostic::{clean, clipped, quoted};
 use crate::base::error::Error;
 use crate::base::registry::program;
 use crate::base::terminal::{Terminal, plural};
-use crate::debug::account::label::with_plain_sets;
-use crate::debug::reproduce::TracedRun;
-use crate::debug::search::necessity::Necessity;
-use crate::debug::search::{Finding, Report, Tally};
-use crate::debug::shrink::{Shrunk, sentence};
 use crate::findings::outcome::with_options;
 use crate::load::label::with_names;
 use crate::load::point::Point;
 use crate::output::screen::{Screen, story};
+use crate::search::necessity::Necessity;
+use crate::search::shrink::{Shrunk, sentence};
+use crate::search::{Finding, Report, Tally};
+use crate::tell::account::label::with_plain_sets;
+use crate::tell::reproduce::TracedRun;
 
 fn marks(tally: &Tally) -> String {
     let reached = tally.marks.values().filter(|is_reached| **is_reached).count();
@@ -216,8 +216,8 @@ mod tests {
     use std::sync::atomic::AtomicBool;
 
     use super::*;
-    use crate::debug::search::{Budget, Corpus, Display, Observer, Request, Search, Watch};
     use crate::load::scenario::of_text;
+    use crate::search::{Budget, Corpus, Display, Observer, Request, Search, Watch};
 
     /// Its time is up as soon as there is a finding.
     struct Hurried(bool);

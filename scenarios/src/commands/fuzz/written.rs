@@ -11,17 +11,17 @@ use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::status::Status;
 use crate::base::terminal::Terminal;
-use crate::debug::search::Watch;
-use crate::debug::shrink::{Failure, expected_at};
+use crate::commands::machines::search as machines;
 use crate::load::scenario::{self, Scenario};
 use crate::output::answer::Summary;
 use crate::output::screen::{self, Screen};
 use crate::runs::plan::Plan;
 use crate::runs::sweep::RunResult;
 use crate::runs::watch::watched;
+use crate::search::Watch;
+use crate::search::shrink::{Failure, expected_at};
 use crate::study::Study;
 use crate::study::run::{Observer, Runner};
-use crate::testing::machines;
 
 /// A test that has not passed.
 pub(super) struct Unmet {

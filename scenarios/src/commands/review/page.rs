@@ -13,12 +13,12 @@ use crate::base::diagnostic::quoted;
 use crate::base::error::Error;
 use crate::base::terminal::Terminal;
 use crate::base::{registry, text_file};
-use crate::debug::course::Recorder;
 use crate::findings::pictured;
 use crate::load::identity::identity;
 use crate::load::scenario::{Scenario, resolved_point};
 use crate::output::brief::{Brief, Story, own_settings};
 use crate::output::{deployment, figure, outcome};
+use crate::tell::course::Recorder;
 
 /// Writes the chart if one is asked for, and the page unless it is not.
 pub(super) fn write(

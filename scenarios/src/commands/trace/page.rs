@@ -10,12 +10,12 @@ use crate::base::overwrite::Output;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
 use crate::commands::run::unmet_limits;
-use crate::debug::reproduce::TracedRun;
-use crate::debug::shrink::{expected_at, judged};
 use crate::load::identity::identity;
 use crate::load::point::Point;
 use crate::output::{figure, run_page, screen};
 use crate::runs::run_file::text_of;
+use crate::search::shrink::{expected_at, judged};
+use crate::tell::reproduce::TracedRun;
 
 /// Writes the page of a run, and opens it if that is asked for.
 pub(super) fn write(

@@ -10,8 +10,6 @@ use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::{amount, spoken};
 use crate::base::status::Status;
 use crate::base::terminal::aligned;
-use crate::debug::account::label::with_plain_sets;
-use crate::debug::export::witness::is_found_afterwards;
 use crate::findings::caveat::{self, Caveat};
 use crate::findings::evaluate::{Answer, Found, owed};
 use crate::findings::experience::{Experience, aggregate_of};
@@ -25,6 +23,8 @@ use crate::load::question::{about, plain_words};
 use crate::output::answer::{Summary, capitalised};
 use crate::output::extra_runs::Checked;
 use crate::output::outcome::{Mark, sentences};
+use crate::tell::account::label::with_plain_sets;
+use crate::tell::export::witness::is_found_afterwards;
 
 /// The most faults that are listed.
 const FAULTS: usize = 6;

@@ -4,8 +4,8 @@ use super::{Screen, WIDTH};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::spoken;
 use crate::base::terminal::wrapped;
-use crate::debug::export::stall::{Stall, Traffic, Waiting};
 use crate::team::names::Names;
+use crate::tell::export::stall::{Stall, Traffic, Waiting};
 
 /// The most kinds of message that are listed as repeated, and as lost.
 const KINDS: usize = 5;

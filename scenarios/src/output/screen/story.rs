@@ -13,18 +13,18 @@ use crate::base::diagnostic::{clean, clipped};
 use crate::base::lists::grouped;
 use crate::base::numbers::spoken;
 use crate::base::terminal::wrapped;
-use crate::debug::account::Account;
-use crate::debug::course::longest_outage;
-use crate::debug::explanation::{self, Explanation, Record, describe};
-use crate::debug::export::message::{Fate, messages};
-use crate::debug::export::stall::Stall;
-use crate::debug::incident::{Incident, incidents};
-use crate::debug::reproduce::Explained;
 use crate::findings::caveat::missing_sync;
 use crate::findings::experience::aggregate_of;
 use crate::findings::pictured::ordinary_wait;
 use crate::load::label::with_names;
 use crate::load::point::Point;
+use crate::tell::account::Account;
+use crate::tell::course::longest_outage;
+use crate::tell::explanation::{self, Explanation, Record, describe};
+use crate::tell::export::message::{Fate, messages};
+use crate::tell::export::stall::Stall;
+use crate::tell::incident::{Incident, incidents};
+use crate::tell::reproduce::Explained;
 
 /// A run with at most so many events is shown whole.
 const FEW_EVENTS: u64 = 30;

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 use super::WIDTH;
 use crate::base::diagnostic::clipped;
 use crate::base::key;
-use crate::debug::course::{Course, Grid};
 use crate::findings::budget::Budget;
 use crate::findings::failure::Failure;
 use crate::findings::pictured;
 use crate::findings::sweep::Findings;
+use crate::tell::course::{Course, Grid};
 
 /// The most lanes for nodes.
 const LANES: usize = 3;

@@ -140,7 +140,7 @@ fn a_trace_digests_values_and_not_the_words_that_tell_them() {
     let of = |trace: &Trace| RunFile::of(&scenario, &point, String::new(), &outcome, trace);
     let (mut told, mut valued) = (trace.clone(), trace.clone());
     let place = trace.steps.iter().position(|step| step.value != 0).expect("a value");
-    told.steps[place].detail = crate::debug::sample::own("told in other words");
+    told.steps[place].detail = crate::tell::sample::own("told in other words");
     valued.steps[place].value ^= 1;
     assert_eq!(of(&told), of(&trace));
     let event = trace.steps[place].event;

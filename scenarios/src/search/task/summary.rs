@@ -1,0 +1,85 @@
+//! What a search without a violation has shown, and what it has not.
+
+use sim_core::machine::Evidence;
+
+use super::Found;
+use crate::search::MAIN_KINDS;
+pub use crate::search::undecided;
+
+/// These only end other faults, or need a protocol with members.
+const UNLISTED: [&str; 4] = ["heal", "restart", "add", "remove"];
+
+/// A longer list of kinds keeps only the main ones.
+const MOST_NAMES: usize = 6;
+
+/// The kinds of fault, each with the runs in which it reached the code. Those that never did come second.
+fn kinds(found: &Found) -> [Vec<(&'static str, u64)>; 2] {
+    let mut runs = found.faults.clone();
+    runs.retain(|kind, _| !UNLISTED.contains(kind));
+    let (reached, untried) = runs.into_iter().partition(|(_, count)| *count > 0);
+    [reached, untried]
+}
+
+/// The kinds of fault that a test has named, and that no run has tested.
+pub(crate) fn untested(found: &Found) -> Vec<String> {
+    let [_, untried] = kinds(found);
+    let named = untried.iter().filter(|(kind, _)| found.runs > 0 && found.named.contains(kind));
+    named
+        .map(|(kind, _)| format!("`{kind}` never reached the code in {} runs", found.runs))
+        .collect()
+}
+
+/// Why a pass shows less than it seems to.
+pub fn warnings(found: &Found) -> Vec<String> {
+    let (runs, mut warnings) = (found.runs, Vec::new());
+    for doubt in &found.evidence.doubts {
+        warnings.push(format!(
+            "in {} of {runs} runs, {}; in the first, {}. {}",
+            doubt.runs, doubt.what, doubt.first, doubt.advice
+        ));
+    }
+    warnings
+}
+
+/// What follows the number of runs in a summary.
+pub fn details(found: &Found, has_clients: bool) -> String {
+    let Evidence { succeeded, failed, hung, restarts, calm_phases, .. } = found.evidence;
+    let mut text = String::new();
+    if found.runs == 0 {
+        return text;
+    }
+
+    if has_clients {
+        text += &format!("; operations: {succeeded} succeeded, {failed} failed, {hung} hung");
+    }
+    let [reached, others] = kinds(found).map(|kinds| list(kinds, found));
+    text += &format!(
+        "; restarts after errors: {restarts}\nruns in which a fault reached the code: {reached}; in no run: {others}"
+    );
+    if has_clients && calm_phases == 0 {
+        text += "; no calm phase";
+    }
+    if let Some(runs) = found.first_boots {
+        text += &format!("; runs with faults in the first boot: {runs}");
+    }
+    text
+}
+
+fn list(mut kinds: Vec<(&str, u64)>, found: &Found) -> String {
+    // A job has only its incidents, which are few.
+    let (all, place) =
+        (kinds.len(), |kind: &str| MAIN_KINDS.iter().position(|main| main.0 == kind));
+    kinds.retain(|(kind, _)| {
+        found.has_job || all <= MOST_NAMES || place(kind).is_some() || found.named.contains(kind)
+    });
+    kinds.sort_by_key(|(kind, _)| place(kind).unwrap_or(MAIN_KINDS.len()));
+
+    let mut words = Vec::new();
+    for (kind, count) in &kinds {
+        words.push(if *count == 0 { (*kind).to_owned() } else { format!("{kind} {count}") });
+    }
+    if kinds.len() < all {
+        words.push(format!("{} other kinds", all - kinds.len()));
+    }
+    if words.is_empty() { "none".to_owned() } else { words.join(", ") }
+}
