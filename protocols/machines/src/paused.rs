@@ -25,7 +25,7 @@ impl Paused {
 impl Runtime for Paused {
     fn step(&mut self, passed: Duration, input: Input<'_>) -> Option<Duration> {
         self.tasks.step(passed, self.tick, || match input {
-            Input::Job(job) => job(&mut self.client),
+            Input::Starter(job) => job(&mut self.client),
             Input::Event(event) => event(),
             Input::Line(_) | Input::Halt(_) => unreachable!("only programs get these"),
         })

@@ -10,11 +10,11 @@ use crate::machine::Machine;
 use crate::system::Client;
 
 /// Starts tasks. It runs within the node's runtime, with the state of its client, which is not `Send`.
-pub(crate) type Job = Box<dyn FnOnce(&mut Option<Client>) + Send>;
+pub(crate) type Starter = Box<dyn FnOnce(&mut Option<Client>) + Send>;
 
 /// Why a node takes a step.
 pub(crate) enum Input<'a> {
-    Job(Job),
+    Starter(Starter),
     /// Changes the machine, which may wake tasks.
     Event(&'a mut dyn FnMut()),
     /// For the standard input of a client that is a program.
@@ -79,7 +79,7 @@ pub(crate) fn boot(
     }
 }
 
-/// Starts a task within a [`Job`].
+/// Starts a task within a [`Starter`].
 pub(crate) fn spawn(_task: impl Future<Output = ()> + 'static) {
     #[cfg(feature = "closures")]
     tokio::task::spawn_local(_task);

@@ -8,10 +8,10 @@ use crate::disk::{Guarantee, Rules};
 const DRAWS: u64 = 8;
 
 /// Runs the case again, and returns the reason of whatever failure that has.
-type Case<'a> = &'a dyn Fn() -> Option<String>;
+type Rerun<'a> = &'a dyn Fn() -> Option<String>;
 
 /// What a failure says about that. It must follow a run of the case, which has failed for `first_reason`.
-pub fn explain(first_reason: &str, case: Case<'_>) -> Option<String> {
+pub fn explain(first_reason: &str, case: Rerun<'_>) -> Option<String> {
     let system = System::current();
     let strict = system.run().lossy_rules?;
     let can_be_milder = strict.guarantees.is_empty() || strict.tearing == Tearing::Bytes;
@@ -52,7 +52,7 @@ pub fn explain(first_reason: &str, case: Case<'_>) -> Option<String> {
 }
 
 /// The first draw is that of the case itself, and the second loses all that it may.
-fn failure_under(case: Case<'_>, rules: Rules) -> Option<String> {
+fn failure_under(case: Rerun<'_>, rules: Rules) -> Option<String> {
     let system = System::current();
     let failure = (0..DRAWS).find_map(|draw| {
         let loses_all = if draw == 0 { rules.loses_all } else { draw == 1 && !rules.loses_all };

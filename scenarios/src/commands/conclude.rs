@@ -29,7 +29,7 @@ use super::gather::SweepResult;
 use super::manifest::{Ending, Manifest};
 use super::screen::{self, Screen};
 use super::summary;
-use crate::runs::precision::{Adaptive, Found};
+use crate::runs::precision::{Adaptive, Attained};
 
 /// A sweep whose runs were gathered.
 pub(crate) struct Finished<'a> {
@@ -350,7 +350,7 @@ fn adapted(plan: &Plan, adaptive: &Adaptive) -> Vec<String> {
     };
     const POINTS: usize = 6;
     let found = adaptive.found.iter().enumerate().take(POINTS).map(|(point, found)| match found {
-        Some(Found { value, lo, hi }) => {
+        Some(Attained { value, lo, hi }) => {
             let [value, lo, hi] = [value, lo, hi].map(|number| short(*number));
             format!("p{point} {value} ({lo}–{hi})")
         }

@@ -15,7 +15,7 @@ use crate::base::terminal::{Terminal, plural, wrapped};
 use crate::load::expect::Claim;
 use crate::load::identity::identity;
 use crate::load::point::{Point, plain};
-use crate::search::explore::{Failure, Found, Task, search};
+use crate::search::explore::{ExploredFailure, Failure, Task, search};
 use crate::search::shrink::file_of;
 
 /// What stands in the place of the scenario's settings: the order of events replaces its delays and its
@@ -67,8 +67,9 @@ pub(crate) fn explore(
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
     let threads = crate::base::pool::pool(jobs)?;
     let task = Task { seed, bounds, most_states: args.states };
-    let told =
-        |found: &Found| terminal.note(&format!("  {}: {}", within(&found.last), counted(found)));
+    let told = |found: &ExploredFailure| {
+        terminal.note(&format!("  {}: {}", within(&found.last), counted(found)))
+    };
     let found = threads.install(|| search(point.simulation.as_ref(), &task, &told));
     let Some(found) = found else {
         let message = format!("{} cannot be explored", point.entry.name);
@@ -136,7 +137,7 @@ fn asked(reference: &str, edits: &Edits, terminal: &Terminal) -> Result<Vec<Stri
 }
 
 /// The answer: what was found, and within which bounds.
-fn sentence(found: &Found, protocol: &str) -> String {
+fn sentence(found: &ExploredFailure, protocol: &str) -> String {
     if let Some(Failure { order, property, .. }) = &found.failure {
         let events = order.len();
         let what = match property.is_empty() {
@@ -179,7 +180,7 @@ fn within(bounds: &Bounds) -> String {
     format!("with at most {} bounded event{}", bounds.total, plural(bounds.total.into()))
 }
 
-fn counted(found: &Found) -> String {
+fn counted(found: &ExploredFailure) -> String {
     let states = format!("{} state{}", found.seen, plural(found.seen as u64));
     match (&found.failure, found.left) {
         (Some(failure), _) => format!("{states}, broken: {}", clean(&failure.property)),
@@ -188,7 +189,7 @@ fn counted(found: &Found) -> String {
     }
 }
 
-fn document(found: &Found, protocol: &str, code: u8) -> Json {
+fn document(found: &ExploredFailure, protocol: &str, code: u8) -> Json {
     let bounds = |bounds: &Bounds| {
         json!({
             "timeouts": bounds.timeouts,

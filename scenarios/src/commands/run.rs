@@ -13,7 +13,7 @@ use crate::base::pool::pool;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::{Terminal, aligned, painted, wrapped};
 use crate::findings::budget::Budget;
-use crate::findings::evaluate::{self, Answer, Evaluation, Found};
+use crate::findings::evaluate::{self, Answer, ClaimResult, Evaluation};
 use crate::findings::ignored;
 use crate::findings::sweep::{Findings, evaluate_run};
 use crate::findings::table::needed;
@@ -177,7 +177,7 @@ fn at_place(
     (checks, code)
 }
 
-type Check = (Evaluation, Found);
+type Check = (Evaluation, ClaimResult);
 
 /// Whether one run can contradict a claim.
 fn is_of_each_run(claim: &Claim) -> bool {

@@ -20,7 +20,7 @@ use crate::runs::plan_file::PlanFile;
 use crate::runs::rerun::{self, Recorded};
 use crate::runs::results;
 use crate::runs::table::assumptions;
-use crate::search::shrink::{self, Case, Limit, Shrunk, Task, headline, sentence};
+use crate::search::shrink::{self, FailingCase, Limit, Shrunk, Task, headline, sentence};
 use crate::search::shrink::{Source, Unwritten};
 
 /// Shrinks one run, and writes the scenario that is left.
@@ -152,7 +152,7 @@ fn wanted(args: &ShrinkArgs, terminal: &Terminal) -> Result<Wanted, Error> {
 }
 
 /// How far it has come.
-fn told(case: &Case, tries: u64) -> String {
+fn told(case: &FailingCase, tries: u64) -> String {
     format!(
         "  {} faults, {} nodes, {} events, seed {}  ({tries} tries)",
         case.strikes, case.nodes, case.events, case.seed
@@ -184,7 +184,7 @@ fn sound(scenario: &Scenario, outcome: &Outcome, has_limits: bool, unmet: &[Stri
 }
 
 fn document(scenario: &Scenario, point: &Point, seed: u64, shrunk: &Shrunk, text: &str) -> Json {
-    let case = |case: &Case| {
+    let case = |case: &FailingCase| {
         json!({
             "seed": case.seed,
             "seed_text": case.seed.to_string(),

@@ -127,7 +127,7 @@ pub(crate) enum Debt {
 
 /// What the runs of one point show of a claim. [`Cell::found`] is its text.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Found {
+pub(crate) struct ClaimResult {
     pub(crate) answer: Answer,
     /// The statistic, if the claim limits one and the runs determine it.
     pub(crate) value: Option<f64>,
@@ -142,7 +142,7 @@ pub(crate) struct Found {
     pub(crate) case: Option<String>,
 }
 
-impl Found {
+impl ClaimResult {
     fn new(answer: Answer, note: impl Into<String>) -> Self {
         Self {
             answer,
@@ -222,7 +222,7 @@ pub(crate) fn of_point(
     at: usize,
     (points, aggregates): (&[Point], &[&Aggregate]),
     sought: &[Verdict],
-) -> Found {
+) -> ClaimResult {
     let aggregate = aggregates[at];
     let mut found = match claim {
         Claim::Sound { waived } => {
@@ -243,7 +243,7 @@ pub(crate) fn of_point(
 }
 
 /// A key that grows with the value that was found, if the claim has only an upper limit.
-pub(crate) fn excess(claim: &Claim, found: &Found) -> u64 {
+pub(crate) fn excess(claim: &Claim, found: &ClaimResult) -> u64 {
     match (claim, found.value) {
         (Claim::Metric { min: None, .. }, Some(value)) => value.max(0.0).to_bits(),
         _ => 0,
@@ -254,8 +254,8 @@ pub(crate) fn excess(claim: &Claim, found: &Found) -> u64 {
 pub(crate) fn evaluate_in_detail(
     expectation: &Expectation,
     aggregates: &[&Aggregate],
-    found_at: impl Fn(usize) -> Found,
-) -> (Evaluation, Vec<Found>) {
+    found_at: impl Fn(usize) -> ClaimResult,
+) -> (Evaluation, Vec<ClaimResult>) {
     let (mut cells, mut details) = (Vec::new(), Vec::new());
     for &point in &expectation.points {
         let found = found_at(point);
@@ -292,7 +292,7 @@ fn unjudged_protocols(protocols: &[usize], cells: &[Cell], aggregates: &[&Aggreg
 }
 
 /// Whether a promise broke at a point while the assumptions held.
-fn promises(aggregate: &Aggregate) -> Found {
+fn promises(aggregate: &Aggregate) -> ClaimResult {
     let [broken, stalled] = aggregate.broken_within;
     let left = match aggregate.exceeded {
         0 => String::new(),
@@ -300,18 +300,22 @@ fn promises(aggregate: &Aggregate) -> Found {
     };
     let runs = aggregate.runs;
     match (broken, stalled) {
-        (1.., _) => Found::new(Answer::Broken(10), format!("unsafe in {broken} of {runs}{left}")),
-        (0, 1..) => Found::new(Answer::Broken(11), format!("stalled in {stalled} of {runs}{left}")),
-        _ if judged(aggregate) == 0 => {
-            Found::new(Answer::Open, rate_text("", aggregate.rate(Verdict::Pass), aggregate))
+        (1.., _) => {
+            ClaimResult::new(Answer::Broken(10), format!("unsafe in {broken} of {runs}{left}"))
         }
-        _ => Found::new(Answer::Holds, format!("in {runs} of {runs}{left}")),
+        (0, 1..) => {
+            ClaimResult::new(Answer::Broken(11), format!("stalled in {stalled} of {runs}{left}"))
+        }
+        _ if judged(aggregate) == 0 => {
+            ClaimResult::new(Answer::Open, rate_text("", aggregate.rate(Verdict::Pass), aggregate))
+        }
+        _ => ClaimResult::new(Answer::Holds, format!("in {runs} of {runs}{left}")),
     }
 }
 
-fn at_point(claim: &Claim, aggregate: &Aggregate) -> Found {
+fn at_point(claim: &Claim, aggregate: &Aggregate) -> ClaimResult {
     if aggregate.runs == 0 {
-        return Found::new(Answer::Open, "no runs").with_seeds("needs at least", 1);
+        return ClaimResult::new(Answer::Open, "no runs").with_seeds("needs at least", 1);
     }
     let mut found = match claim {
         Claim::Property { name, holds } => property(name, *holds, aggregate),
@@ -346,24 +350,34 @@ fn at_point(claim: &Claim, aggregate: &Aggregate) -> Found {
     found
 }
 
-fn bites(kind: FaultKind, aggregate: &Aggregate) -> Found {
+fn bites(kind: FaultKind, aggregate: &Aggregate) -> ClaimResult {
     match aggregate.kinds.get(&kind) {
-        None => Found::new(Answer::Broken(12), "not in the schedule".to_owned()),
-        Some(0) => Found::new(Answer::Broken(12), format!("in none of {} runs", aggregate.runs)),
-        Some(runs) => Found::new(Answer::Holds, format!("in {runs} of {} runs", aggregate.runs)),
+        None => ClaimResult::new(Answer::Broken(12), "not in the schedule".to_owned()),
+        Some(0) => {
+            ClaimResult::new(Answer::Broken(12), format!("in none of {} runs", aggregate.runs))
+        }
+        Some(runs) => {
+            ClaimResult::new(Answer::Holds, format!("in {runs} of {} runs", aggregate.runs))
+        }
     }
 }
 
-fn reaches(mark: &str, limits: [Option<f64>; 2], aggregate: &Aggregate) -> Found {
+fn reaches(mark: &str, limits: [Option<f64>; 2], aggregate: &Aggregate) -> ClaimResult {
     let reached = aggregate.marks.get(mark).copied().unwrap_or_default();
     let hits = reached.runs;
     if hits == 0 && judged(aggregate) == 0 {
-        return Found::new(Answer::Open, rate_text("", aggregate.rate(Verdict::Pass), aggregate));
+        return ClaimResult::new(
+            Answer::Open,
+            rate_text("", aggregate.rate(Verdict::Pass), aggregate),
+        );
     }
     let rate = Proportion { hits, total: aggregate.runs - reached.open };
     if is_minority(rate.total, aggregate) && (limits != [None; 2] || hits == 0) {
         let (open, runs) = (reached.open, aggregate.runs);
-        return Found::new(Answer::Open, format!("not known: {open} of {runs} runs ended early"));
+        return ClaimResult::new(
+            Answer::Open,
+            format!("not known: {open} of {runs} runs ended early"),
+        );
     }
     let answer = match limits {
         [None, None] if hits > 0 => Answer::Holds,
@@ -372,7 +386,7 @@ fn reaches(mark: &str, limits: [Option<f64>; 2], aggregate: &Aggregate) -> Found
             .or_else(|| rate.interval().map(|interval| within(interval, min, max)))
             .unwrap_or(Answer::Open),
     };
-    rate_would_tell(Found::new(answer, format!("in {}", rate.text())), rate, limits)
+    rate_would_tell(ClaimResult::new(answer, format!("in {}", rate.text())), rate, limits)
 }
 
 /// "0 %" and "100 %" are about the runs that were made; no interval ever reaches them.
@@ -403,21 +417,22 @@ fn judged_runs(name: &str, aggregate: &Aggregate) -> u64 {
     }
 }
 
-fn property(name: &str, holds: bool, aggregate: &Aggregate) -> Found {
+fn property(name: &str, holds: bool, aggregate: &Aggregate) -> ClaimResult {
     let broken = aggregate.broken.get(name);
     let hits = broken.map_or(0, |broken| broken.runs);
     let rate = Proportion { hits, total: judged_runs(name, aggregate).max(hits) };
     let found = property_text(name, rate, aggregate);
     match (holds, hits) {
-        (true, 1..) => {
-            Found::new(Answer::Broken(broken.map_or(10, |broken| class_code(broken.class))), found)
-        }
-        (false, 1..) => Found::new(Answer::Holds, found),
+        (true, 1..) => ClaimResult::new(
+            Answer::Broken(broken.map_or(10, |broken| class_code(broken.class))),
+            found,
+        ),
+        (false, 1..) => ClaimResult::new(Answer::Holds, found),
         _ if is_minority(rate.total, aggregate) || rate.total == 0 => {
-            Found::new(Answer::Open, found)
+            ClaimResult::new(Answer::Open, found)
         }
-        (true, 0) => Found::new(Answer::Holds, found),
-        (false, 0) => Found::new(Answer::Broken(10), found),
+        (true, 0) => ClaimResult::new(Answer::Holds, found),
+        (false, 0) => ClaimResult::new(Answer::Broken(10), found),
     }
 }
 
@@ -460,12 +475,12 @@ fn answer_of(code: u8) -> Answer {
     }
 }
 
-fn sound(waived: &[Verdict], aggregate: &Aggregate) -> Found {
+fn sound(waived: &[Verdict], aggregate: &Aggregate) -> ClaimResult {
     let rate = aggregate.rate(Verdict::Pass);
     let found = rate_text("", rate, aggregate);
     match trouble(aggregate, waived) {
-        0 if has_idle_faults(aggregate) => Found::new(Answer::Open, IDLE.to_owned()),
-        code => Found::new(answer_of(code), found),
+        0 if has_idle_faults(aggregate) => ClaimResult::new(Answer::Open, IDLE.to_owned()),
+        code => ClaimResult::new(answer_of(code), found),
     }
 }
 
@@ -479,7 +494,7 @@ fn has_idle_faults(aggregate: &Aggregate) -> bool {
         && aggregate.bitten.iter().all(|runs| *runs == 0)
 }
 
-fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> Found {
+fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> ClaimResult {
     let rate = aggregate.rate(verdict);
     let code = match verdict {
         Verdict::Pass => trouble(aggregate, &[]),
@@ -492,7 +507,7 @@ fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> Found {
         Share::NotAll => [None; 2],
     };
     if verdict == Verdict::Pass && share == Share::All && code == 0 && has_idle_faults(aggregate) {
-        return Found::new(Answer::Open, IDLE.to_owned());
+        return ClaimResult::new(Answer::Open, IDLE.to_owned());
     }
     let is_open = is_minority(rate.total, aggregate);
     let answer = match share {
@@ -506,7 +521,7 @@ fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> Found {
             }
         }
     };
-    let found = Found::new(answer, rate_text("", rate, aggregate));
+    let found = ClaimResult::new(answer, rate_text("", rate, aggregate));
     if rate.total == aggregate.runs { rate_would_tell(found, rate, limits) } else { found }
 }
 

@@ -3,7 +3,7 @@
 use records::aggregate::Aggregate;
 
 use super::estimate::interval;
-use super::evaluate::{Answer, Found};
+use super::evaluate::{Answer, ClaimResult};
 use super::sweep::Findings;
 use crate::load::expect::Claim;
 
@@ -14,11 +14,11 @@ pub(crate) struct Limited {
     /// Whether it is a limit on `outage`, and so on the longest of several metrics.
     pub(crate) has_parts: bool,
     /// What was found at each point, with the confidence interval of its value.
-    pub(crate) points: Vec<(Found, Option<[f64; 2]>)>,
+    pub(crate) points: Vec<(ClaimResult, Option<[f64; 2]>)>,
 }
 
 /// The worst that was found at a point so far, and its metric.
-type Worst<'a> = Option<(&'a Found, &'static str)>;
+type Worst<'a> = Option<(&'a ClaimResult, &'static str)>;
 
 /// None for a built-in scenario, whose limits only guard its results.
 pub(crate) fn of(findings: &Findings<'_>) -> Vec<Limited> {
@@ -73,7 +73,7 @@ pub(crate) fn of(findings: &Findings<'_>) -> Vec<Limited> {
 }
 
 /// A miss without a value, such as a service that never recovers, is worse than any value.
-fn severity(found: &Found) -> (bool, bool, f64) {
+fn severity(found: &ClaimResult) -> (bool, bool, f64) {
     let is_missed = matches!(found.answer, Answer::Broken(_));
     (is_missed, found.answer == Answer::Open, found.value.unwrap_or(f64::INFINITY))
 }

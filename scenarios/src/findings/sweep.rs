@@ -19,7 +19,7 @@ use crate::base::status::Status;
 use crate::findings::evaluate::open_cases::{self, Tried};
 use crate::findings::evaluate::watch::Watched;
 use crate::findings::evaluate::{
-    self, Answer, Debt, Evaluation, Found, evaluate_in_detail, excess,
+    self, Answer, ClaimResult, Debt, Evaluation, evaluate_in_detail, excess,
 };
 use crate::load::expect::{Claim, Expectation, RPO, Stat};
 use crate::load::label::Labels;
@@ -35,7 +35,7 @@ pub(crate) struct Findings<'a> {
     /// The expectations of each scenario, evaluated.
     pub(crate) evaluations: Vec<Vec<Evaluation>>,
     /// The data behind each cell of `evaluations`.
-    pub(crate) details: Vec<Vec<Vec<Found>>>,
+    pub(crate) details: Vec<Vec<Vec<ClaimResult>>>,
     /// Each written expectation at the point that decides it: broken ones first, then open ones.
     pub(crate) checks: Vec<Check<'a>>,
     /// What the expectations say of each point. It is `Pass` wherever they all hold.
@@ -105,7 +105,7 @@ pub(crate) struct Check<'a> {
     pub(crate) point: usize,
     /// How many points the expectation is about.
     pub(crate) points: usize,
-    pub(crate) found: Found,
+    pub(crate) found: ClaimResult,
 }
 
 impl Check<'_> {
@@ -129,7 +129,7 @@ pub(crate) fn evaluate_run(
     expectation: &Expectation,
     (points, aggregates): (&[Point], &[&Aggregate]),
     cases: &[Tried],
-) -> (Evaluation, Vec<Found>) {
+) -> (Evaluation, Vec<ClaimResult>) {
     let claim = &expectation.claim;
     let (mut evaluation, found) = evaluate_in_detail(expectation, aggregates, |at| {
         let mut found = evaluate::of_point(claim, at, (points, aggregates), &[]);
@@ -194,7 +194,11 @@ impl<'a> Findings<'a> {
     fn with(
         plan: Section<'a>,
         aggregates: &'a [Aggregate],
-        evaluate: impl Fn(&Expectation, usize, (&[Point], &[&Aggregate])) -> (Evaluation, Vec<Found>),
+        evaluate: impl Fn(
+            &Expectation,
+            usize,
+            (&[Point], &[&Aggregate]),
+        ) -> (Evaluation, Vec<ClaimResult>),
     ) -> Self {
         let (mut evaluations, mut details) = (Vec::new(), Vec::new());
         for (index, scenario) in plan.scenarios.iter().enumerate() {
@@ -331,7 +335,7 @@ impl<'a> Findings<'a> {
     }
 
     /// The expectation that gives a point its status, with what was found there.
-    pub(crate) fn unmet_at(&self, point: usize) -> Option<(&Claim, &Found)> {
+    pub(crate) fn unmet_at(&self, point: usize) -> Option<(&Claim, &ClaimResult)> {
         let scenario =
             (0..self.evaluations.len()).find(|at| self.plan.range(*at).contains(&point))?;
         let own = point - self.plan.range(scenario).start;
@@ -480,7 +484,7 @@ impl<'a> Findings<'a> {
 fn checks<'a>(
     plan: Section<'a>,
     evaluations: &[Vec<Evaluation>],
-    details: &[Vec<Vec<Found>>],
+    details: &[Vec<Vec<ClaimResult>>],
 ) -> Vec<Check<'a>> {
     let severity = |check: &Check<'_>| {
         (check.is_broken(), check.answer == Answer::Open, excess(check.claim, &check.found))

@@ -17,7 +17,7 @@ type Percentiles = Vec<(f64, f64)>;
 
 /// The syncs of one job.
 #[derive(Default)]
-struct Job {
+struct FioJob {
     percentiles: Percentiles,
     /// The mean that fio reports, in nanoseconds.
     mean: Option<f64>,
@@ -46,7 +46,7 @@ pub(crate) fn read(input: &Input<'_>) -> Result<Histogram, Wrong> {
     };
     let means: Option<Vec<f64>> = jobs.iter().map(|job| job.mean).collect();
     let mut buckets = Vec::new();
-    for Job { percentiles: mut job, .. } in jobs {
+    for FioJob { percentiles: mut job, .. } in jobs {
         job.sort_by(|one, other| one.0.total_cmp(&other.0));
         let (Some(&(_, first)), Some(&(_, last))) = (job.first(), job.last()) else { continue };
         // Percentiles are rounded, so the last can be above the maximum.
@@ -95,7 +95,7 @@ fn percentile(share: &str, nanos: f64) -> Option<(f64, f64)> {
 }
 
 /// Warnings may come before the object, and the text after it.
-fn of_json(input: &Input<'_>, start: usize) -> Result<Vec<Job>, Wrong> {
+fn of_json(input: &Input<'_>, start: usize) -> Result<Vec<FioJob>, Wrong> {
     let first = serde_json::Deserializer::from_str(&input.text[start..])
         .into_iter::<Json>()
         .next()
@@ -119,7 +119,7 @@ fn of_json(input: &Input<'_>, start: usize) -> Result<Vec<Job>, Wrong> {
         let percentiles = job.ok_or_else(|| {
             (line, "`sync.lat_ns` needs numbers for min, max and each percentile".to_owned())
         })?;
-        jobs.push(Job { percentiles, mean: times["mean"].as_f64() });
+        jobs.push(FioJob { percentiles, mean: times["mean"].as_f64() });
     }
     Ok(jobs)
 }
@@ -136,11 +136,11 @@ fn time(line: &str, key: &str) -> Option<f64> {
 }
 
 /// The minimum, the maximum and the mean of a summary.
-fn summary_of(line: &str) -> Option<Job> {
+fn summary_of(line: &str) -> Option<FioJob> {
     let end = |(share, key): (&str, &str)| percentile(share, time(line, key)?);
     let percentiles =
         [("0", "min="), ("100", "max=")].into_iter().map(end).collect::<Option<_>>()?;
-    Some(Job { percentiles, mean: time(line, "avg=") })
+    Some(FioJob { percentiles, mean: time(line, "avg=") })
 }
 
 /// The name and the process of a job, from a line such as `wal: (groupid=0, jobs=1): err= 0: pid=7732: DATE`.
@@ -149,8 +149,8 @@ fn job_of(line: &str) -> Option<(&str, &str)> {
     Some((name, rest.split_once("pid=")?.1.split(':').next()?))
 }
 
-fn of_text(input: &Input<'_>) -> Result<Vec<Job>, Wrong> {
-    let (mut jobs, mut summary) = (Vec::new(), Job::default());
+fn of_text(input: &Input<'_>) -> Result<Vec<FioJob>, Wrong> {
+    let (mut jobs, mut summary) = (Vec::new(), FioJob::default());
     // The job that is being read, and the place of each job that has a report so far.
     let (mut current, mut places) = (None, BTreeMap::new());
     let mut lines = input

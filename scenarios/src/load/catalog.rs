@@ -35,11 +35,11 @@ const LARGEST_SCENARIO: u64 = 8 << 20;
 const LARGEST_RESOLVED: u64 = 1 << 30;
 
 /// Finds a scenario or a data file by what names it, beside a folder.
-pub type Find<'a> = &'a mut dyn FnMut(&str, Option<&Path>) -> Result<Found, Error>;
+pub type Find<'a> = &'a mut dyn FnMut(&str, Option<&Path>) -> Result<ScenarioFile, Error>;
 
 /// The text of a scenario and where it was found.
 #[derive(Clone, Debug)]
-pub struct Found {
+pub struct ScenarioFile {
     /// How people refer to it: the path, `catalog:NAME`, `protocol:NAME`, or `stdin`.
     pub shown: String,
     /// The last step of its name, without the ending.
@@ -101,12 +101,12 @@ pub(crate) const DATA: &str = "data:";
 pub(crate) const ANSWERS: &str = "answers:";
 
 /// Reads a data file that a scenario names, from its folder.
-fn data(name: &str, beside: Option<&Path>) -> Result<Found, Error> {
+fn data(name: &str, beside: Option<&Path>) -> Result<ScenarioFile, Error> {
     let file = name.strip_prefix(ANSWERS).unwrap_or(name);
     let path = beside.map_or_else(|| PathBuf::from(file), |folder| folder.join(file));
     overwrite::note_input(&path);
     let (text, folder) = (text_file::read(&path)?, path.parent().map(Path::to_owned));
-    Ok(Found { shown: shown(&path), stem: name.to_owned(), text, folder })
+    Ok(ScenarioFile { shown: shown(&path), stem: name.to_owned(), text, folder })
 }
 
 /// Finds and reads a scenario: `-` for standard input, a file (from the folder `beside`, or else from
@@ -114,7 +114,7 @@ fn data(name: &str, beside: Option<&Path>) -> Result<Found, Error> {
 ///
 /// # Errors
 /// When there is no such thing, or it is not a text of reasonable size.
-pub(crate) fn find(reference: &str, beside: Option<&Path>) -> Result<Found, Error> {
+pub(crate) fn find(reference: &str, beside: Option<&Path>) -> Result<ScenarioFile, Error> {
     look_up(reference, beside)?.ok_or_else(|| not_found(reference))
 }
 
@@ -124,23 +124,28 @@ pub(crate) fn exists(reference: &str) -> bool {
 }
 
 /// `None` if nothing has this name.
-fn look_up(reference: &str, beside: Option<&Path>) -> Result<Option<Found>, Error> {
+fn look_up(reference: &str, beside: Option<&Path>) -> Result<Option<ScenarioFile>, Error> {
     if let Some(name) = reference.strip_prefix(DATA) {
         return data(name, beside).map(Some);
     }
     if let Some(program) = reference.strip_prefix(crate::load::program::PLACE) {
         let (text, shown) =
             (crate::load::program::place(program, beside)?, "the program".to_owned());
-        return Ok(Some(Found { shown, stem: "program".to_owned(), text, folder: None }));
+        return Ok(Some(ScenarioFile { shown, stem: "program".to_owned(), text, folder: None }));
     }
     if let Some(variant) = Variant::of(reference) {
         let base = find(&resolve(variant.base, Prefer::Peer).0, beside)?;
-        return Ok(Some(Found { stem: variant.label(), ..base }));
+        return Ok(Some(ScenarioFile { stem: variant.label(), ..base }));
     }
     if reference == "-" {
         let bytes = read_limited(io::stdin(), "stdin", Path::new("stdin"))?;
         let text = as_written::file(text_of("stdin", &bytes)?);
-        return Ok(Some(Found { shown: "stdin".into(), stem: "stdin".into(), text, folder: None }));
+        return Ok(Some(ScenarioFile {
+            shown: "stdin".into(),
+            stem: "stdin".into(),
+            text,
+            folder: None,
+        }));
     }
     let path = beside.map_or_else(|| PathBuf::from(reference), |folder| folder.join(reference));
     if let Some(paths) = system_file::parts(reference, beside).filter(|_| !path.is_file()) {
@@ -179,7 +184,7 @@ pub(crate) fn extended_name(reference: &str) -> String {
         .map_or_else(|| reference.to_owned(), |(full, _)| format!("catalog:{full}"))
 }
 
-fn by_name(reference: &str) -> Option<Found> {
+fn by_name(reference: &str) -> Option<ScenarioFile> {
     let name = reference.strip_prefix("catalog:").unwrap_or(reference);
     let name = name.strip_suffix(".toml").unwrap_or(name);
     let all = &*BUILT_IN;
@@ -188,7 +193,7 @@ fn by_name(reference: &str) -> Option<Found> {
         let mut last = all.iter().filter(|(full, _)| full.rsplit('/').next() == Some(name));
         last.next().filter(|_| last.next().is_none())
     })?;
-    Some(Found {
+    Some(ScenarioFile {
         shown: format!("catalog:{name}"),
         stem: name.rsplit('/').next().unwrap_or(name).to_owned(),
         text: (*text).to_owned(),
@@ -196,7 +201,7 @@ fn by_name(reference: &str) -> Option<Found> {
     })
 }
 
-/// What [`Found::shown`] begins with where a protocol was named.
+/// What [`ScenarioFile::shown`] begins with where a protocol was named.
 pub(crate) const PROTOCOL: &str = "protocol:";
 
 /// The name that means the role, although a protocol has it too, unless it stands beside other protocols.
@@ -232,7 +237,9 @@ impl Prefer {
 pub(crate) fn resolve(name: &str, prefer: Prefer) -> (String, Option<String>) {
     let is_protocol = registry::entries().iter().any(|entry| entry.name == name);
     let scenario = if is_protocol && !Path::new(name).is_file() { by_name(name) } else { None };
-    let Some(Found { shown: scenario, .. }) = scenario else { return (name.to_owned(), None) };
+    let Some(ScenarioFile { shown: scenario, .. }) = scenario else {
+        return (name.to_owned(), None);
+    };
     let protocol = format!("{PROTOCOL}{name}");
     if name == ROLE && prefer != Prefer::Peer {
         return (name.to_owned(), None);
@@ -251,7 +258,7 @@ pub(crate) fn shortest(reference: &str) -> &str {
 }
 
 /// The default scenario of the protocol or system of this name.
-fn by_protocol(reference: &str) -> Option<Found> {
+fn by_protocol(reference: &str) -> Option<ScenarioFile> {
     let name = reference.strip_prefix(PROTOCOL).unwrap_or(reference);
     let text = if name == crate::load::program::PROGRAM {
         format!("nodes = 3\n\n[protocol]\nkind = \"{name}\"\n")
@@ -260,13 +267,18 @@ fn by_protocol(reference: &str) -> Option<Found> {
     } else {
         format!("protocol = \"{}\"\nlike = \"{name}\"\n", systems::protocol(name)?.name)
     };
-    Some(Found { shown: format!("{PROTOCOL}{name}"), stem: name.to_owned(), text, folder: None })
+    Some(ScenarioFile {
+        shown: format!("{PROTOCOL}{name}"),
+        stem: name.to_owned(),
+        text,
+        folder: None,
+    })
 }
 
-pub(crate) fn by_mechanism(reference: &str) -> Option<Found> {
+pub(crate) fn by_mechanism(reference: &str) -> Option<ScenarioFile> {
     let name = reference.strip_prefix(mechanism::PREFIX)?;
     let text = mechanism::text(name)?.to_owned();
-    Some(Found { shown: reference.to_owned(), stem: name.to_owned(), text, folder: None })
+    Some(ScenarioFile { shown: reference.to_owned(), stem: name.to_owned(), text, folder: None })
 }
 
 /// Whether a file has the ending of recorded answers. Such a file stands for a vote on them.
@@ -276,7 +288,7 @@ pub(crate) fn is_table(path: impl AsRef<Path>) -> bool {
     ENDINGS.iter().any(|known| ending.eq_ignore_ascii_case(known))
 }
 
-fn file(path: &Path) -> Result<Found, Error> {
+fn file(path: &Path) -> Result<ScenarioFile, Error> {
     let shown = shown(path);
     overwrite::note_input(path);
     // The handle is asked again: between the two questions a file can become something else.
@@ -304,7 +316,12 @@ fn file(path: &Path) -> Result<Found, Error> {
             as_written::file(text)
         }
     };
-    Ok(Found { shown, stem, text, folder: Some(path.parent().unwrap_or(Path::new("")).to_owned()) })
+    Ok(ScenarioFile {
+        shown,
+        stem,
+        text,
+        folder: Some(path.parent().unwrap_or(Path::new("")).to_owned()),
+    })
 }
 
 /// Returns the scenario that the saved question in a file stands for.
@@ -318,7 +335,7 @@ pub(crate) fn is_question(text: &str) -> bool {
 }
 
 /// A server's own files, which are read together.
-fn server_files(paths: &[PathBuf]) -> Result<Found, Error> {
+fn server_files(paths: &[PathBuf]) -> Result<ScenarioFile, Error> {
     let mut files = Vec::new();
     for path in paths {
         overwrite::note_input(path);
@@ -330,7 +347,7 @@ fn server_files(paths: &[PathBuf]) -> Result<Found, Error> {
         let text = text_file::text(&bytes, &shown(path))?;
         files.push([shown(path), text]);
     }
-    Ok(Found {
+    Ok(ScenarioFile {
         shown: Vec::from_iter(paths.iter().map(|path| shown(path))).join(system_file::AND),
         stem: paths[0].file_stem().unwrap_or_default().to_string_lossy().into_owned(),
         text: system_file::pack(&files),

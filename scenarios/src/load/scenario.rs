@@ -23,7 +23,7 @@ use crate::base::lists::{grouped, push_new};
 use crate::base::seeds::Seeds;
 use crate::base::sources::Sources;
 use crate::base::values::section;
-use crate::load::catalog::{self, Found};
+use crate::load::catalog::{self, ScenarioFile};
 #[cfg(feature = "charts")]
 use crate::load::chart::{self, Chart};
 use crate::load::curve;
@@ -89,7 +89,7 @@ pub struct Scenario {
     /// Where it was found.
     pub shown: String,
     /// Its file, and those that it extends, the nearest first.
-    pub files: Vec<Found>,
+    pub files: Vec<ScenarioFile>,
     /// The axes.
     pub axes: Vec<Axis>,
     /// The profile that was laid over it.
@@ -213,7 +213,7 @@ pub struct Recorded {
     /// What was typed to name it.
     pub reference: String,
     /// Its file, and those that it extends, the nearest first.
-    pub files: Vec<Found>,
+    pub files: Vec<ScenarioFile>,
 }
 
 impl Scenario {
@@ -315,10 +315,10 @@ enum Files<'a> {
     /// The same, but the values that a server's files leave open have their defaults.
     Probed,
     /// From these copies, in the order in which they were found.
-    Kept(&'a [Found]),
+    Kept(&'a [ScenarioFile]),
     /// The scenario is this one, and what it names is found.
     #[cfg(feature = "command-line")]
-    Unwritten(&'a Found),
+    Unwritten(&'a ScenarioFile),
 }
 
 fn read(
@@ -328,7 +328,7 @@ fn read(
     profiles: Profiles,
     sources: &mut Sources,
 ) -> Result<Scenario, LayerError> {
-    let mut files: Vec<Found> = Vec::new();
+    let mut files: Vec<ScenarioFile> = Vec::new();
     let mut find = |reference: &str, beside: Option<&Path>| {
         let found = match kept {
             #[cfg(feature = "command-line")]

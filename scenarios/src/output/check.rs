@@ -8,7 +8,7 @@ use sim_core::places::{Place, of_place};
 use crate::base::numbers::{amount, spoken};
 use crate::base::values::text;
 use crate::findings::columns::FIRST_FAILOVER;
-use crate::findings::evaluate::{Answer, Found, NEVER};
+use crate::findings::evaluate::{Answer, ClaimResult, NEVER};
 use crate::load::expect::{Claim, Expectation, limits};
 use crate::load::label;
 use crate::load::phrase::{LATENCY, LONGEST_TAKEOVER, short_name};
@@ -54,7 +54,7 @@ pub(crate) fn claim(claim: &Claim, point: &Point) -> String {
 }
 
 /// What was found of a claim: `521 ms`.
-pub(super) fn found(claim: &Claim, found: &Found) -> String {
+pub(super) fn found(claim: &Claim, found: &ClaimResult) -> String {
     match (claim, found.value) {
         (Claim::Metric { metric, .. }, Some(value)) => amount(metric.name, value) + &found.note,
         _ => found.note.clone(),
@@ -62,7 +62,7 @@ pub(super) fn found(claim: &Claim, found: &Found) -> String {
 }
 
 /// Both together: `max outage < 100 ms, but it is 521 ms`.
-pub(crate) fn sentence(expected: &Claim, point: &Point, result: &Found) -> String {
+pub(crate) fn sentence(expected: &Claim, point: &Point, result: &ClaimResult) -> String {
     if result.debt.is_some() {
         return result.note.clone();
     }
@@ -78,7 +78,7 @@ pub(crate) fn sentence(expected: &Claim, point: &Point, result: &Found) -> Strin
     } else {
         String::new()
     };
-    let value = found(expected, &Found { note: basis + &result.note, ..result.clone() });
+    let value = found(expected, &ClaimResult { note: basis + &result.note, ..result.clone() });
     format!("{}{link} {value}", claim(expected, point))
 }
 

@@ -7,7 +7,7 @@ use super::answer::statistic;
 use super::check;
 use crate::base::numbers::{amount, and, capitalised};
 use crate::findings::columns;
-use crate::findings::evaluate::{Answer, Found, NEVER};
+use crate::findings::evaluate::{Answer, ClaimResult, NEVER};
 use crate::findings::limited::Limited;
 use crate::load::expect::{Claim, RPO, Stat, as_written, limits};
 use crate::load::point::Point;
@@ -31,7 +31,7 @@ fn name(limited: &Limited, first: &Point) -> String {
     }
 }
 
-fn value(metric: &str, (found, interval): &(Found, Option<[f64; 2]>), runs: u64) -> Value {
+fn value(metric: &str, (found, interval): &(ClaimResult, Option<[f64; 2]>), runs: u64) -> Value {
     let mut value = Value::default();
     (value.value, value.interval, value.runs) = (found.value, *interval, runs);
     value.is_censored = found.note.starts_with(" or more");

@@ -11,7 +11,7 @@ use super::answer::Summary;
 use super::check;
 use crate::base::error::Error;
 use crate::base::pool::in_order;
-use crate::findings::evaluate::{Answer, Cell, Evaluation, Found};
+use crate::findings::evaluate::{Answer, Cell, ClaimResult, Evaluation};
 use crate::findings::sweep::Findings;
 use crate::load::label::Labels;
 use crate::load::point::{Point, plain};
@@ -113,9 +113,9 @@ struct ExpectedAt {
 
 fn expectations(findings: &Findings<'_>, scenario: usize) -> Vec<Expected> {
     let points = &findings.plan.points[findings.plan.range(scenario)];
-    let expected = |(evaluation, details): (&Evaluation, &Vec<Found>)| {
+    let expected = |(evaluation, details): (&Evaluation, &Vec<ClaimResult>)| {
         let expectation = &evaluation.expectation;
-        let at = |(cell, found): (&Cell, &Found)| ExpectedAt {
+        let at = |(cell, found): (&Cell, &ClaimResult)| ExpectedAt {
             answer: cell.answer.word(),
             found: cell.found.clone(),
             point: cell.point,

@@ -49,13 +49,13 @@ pub(crate) struct Suite {
     /// The exit code that it alone would give.
     pub code: u8,
     /// Its cases.
-    pub cases: Vec<Case>,
+    pub cases: Vec<SuiteCase>,
 }
 
 /// One expectation at one point; a negative control, which one run anywhere satisfies, has one
 /// case for all points.
 #[derive(Clone, Debug)]
-pub(crate) struct Case {
+pub(crate) struct SuiteCase {
     /// What is expected.
     pub claim: String,
     /// The index of the point in its plan, and what people call it.
@@ -149,7 +149,7 @@ impl<'a> Worded<'a> {
     }
 
     /// What a report calls the point of a case. The case itself has the released name, with the protocol.
-    pub(crate) fn point(self, case: &'a Case) -> &'a str {
+    pub(crate) fn point(self, case: &'a SuiteCase) -> &'a str {
         let point = self.wording.and_then(|wording| wording.points.get(case.point.0));
         point.map_or(&case.point.1, |[_, name]| name)
     }
@@ -161,7 +161,7 @@ impl<'a> Worded<'a> {
     }
 
     /// Its cases, each with what was expected and found.
-    pub(crate) fn cases(self) -> impl Iterator<Item = (&'a Case, String)> {
+    pub(crate) fn cases(self) -> impl Iterator<Item = (&'a SuiteCase, String)> {
         self.suite.cases.iter().enumerate().map(move |(at, case)| {
             let message = self.wording.and_then(|wording| wording.messages.get(at)).cloned();
             (case, message.unwrap_or_else(|| format!("{}: {}", case.claim, case.found)))
@@ -169,7 +169,7 @@ impl<'a> Worded<'a> {
     }
 
     /// Those of them that did not come true.
-    pub(crate) fn failing(self) -> impl Iterator<Item = (&'a Case, String)> {
+    pub(crate) fn failing(self) -> impl Iterator<Item = (&'a SuiteCase, String)> {
         self.cases().filter(|(case, _)| case.answer != Answer::Holds)
     }
 }
@@ -278,7 +278,7 @@ impl Suite {
                     _ => tried.evidence[at].against(claim),
                 };
                 let witness = seeds.first().and_then(|seed| witness(&tried.evidence[at], *seed));
-                Case {
+                SuiteCase {
                     witness,
                     claim: evaluation.expectation.to_string(),
                     point: (at, name_of_case(tried.plan, at)),
@@ -336,7 +336,7 @@ impl Suite {
     /// Adds a case of the whole scenario that keeps it from passing.
     pub(crate) fn add_undecided(&mut self, claim: &str, found: String) {
         self.code = worst([self.code, Status::Undecided.code()]);
-        self.cases.push(Case {
+        self.cases.push(SuiteCase {
             claim: claim.to_owned(),
             point: (0, self.name.clone()),
             answer: Answer::Open,
@@ -358,13 +358,13 @@ impl Suite {
     }
 
     /// The cases that did not come true.
-    pub(crate) fn failing(&self) -> impl Iterator<Item = &Case> {
+    pub(crate) fn failing(&self) -> impl Iterator<Item = &SuiteCase> {
         self.cases.iter().filter(|case| case.answer != Answer::Holds)
     }
 
     /// For programs.
     pub(crate) fn json(&self) -> Json {
-        let case = |case: &Case| {
+        let case = |case: &SuiteCase| {
             json!({
                 "point_id": format!("p{}", case.point.0),
                 "point": case.point.1,
@@ -395,9 +395,9 @@ impl Suite {
 /// A panic, or a seed that gave two runs, fails a scenario even where no expectation speaks of it.
 fn unforeseen(
     tried: &Tried<'_>,
-    cases: &[Case],
+    cases: &[SuiteCase],
     repro: &dyn Fn(usize, u64) -> String,
-) -> Option<Case> {
+) -> Option<SuiteCase> {
     let told = cases.iter().any(|case| case.answer == Answer::Broken(tried.code));
     let verdict = match tried.code {
         70 if !told => Verdict::Panicked,
@@ -411,7 +411,7 @@ fn unforeseen(
         share: crate::load::expect::Share::Between(None, Some(0.0)),
     };
     let seeds = tried.evidence[at].against(&never);
-    Some(Case {
+    Some(SuiteCase {
         witness: seeds.first().and_then(|seed| witness(&tried.evidence[at], *seed)),
         claim: format!("no run {verdict}"),
         point: (at, name_of_case(tried.plan, at)),

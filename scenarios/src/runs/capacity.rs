@@ -123,9 +123,9 @@ pub(crate) fn find(
     let mut rows = Vec::new();
     for (group, found) in groups.iter().zip(found) {
         match found? {
-            Found::Nothing => {}
-            Found::Stopped => return Ok(()),
-            Found::Capacity(capacity, row) => {
+            Knowledge::Nothing => {}
+            Knowledge::Stopped => return Ok(()),
+            Knowledge::Capacity(capacity, row) => {
                 group.iter().for_each(|(at, _)| folds[*at].capacity = Some(capacity));
                 rows.extend(row);
             }
@@ -138,7 +138,7 @@ pub(crate) fn find(
 }
 
 /// What is known of a group of points.
-enum Found {
+enum Knowledge {
     /// A point has no run that tells.
     Nothing,
     Stopped,
@@ -152,26 +152,28 @@ fn of_group(
     (group, folds): (&[(usize, f64)], &[Aggregate]),
     known: &[Vec<String>],
     stopped: &AtomicBool,
-) -> Result<Found, Error> {
+) -> Result<Knowledge, Error> {
     let carried = |at: usize| carries(&plan.points[at], &folds[at]);
     let tried: Vec<(f64, bool)> =
         group.iter().filter_map(|(at, rate)| Some((*rate, carried(*at)?))).collect();
     if tried.is_empty() {
-        return Ok(Found::Nothing);
+        return Ok(Knowledge::Nothing);
     }
     let beyond = tried.iter().position(|(_, is_carried)| !is_carried);
     let last = beyond.unwrap_or(tried.len()).checked_sub(1);
     let [carried, beyond] = [last, beyond].map(|at| at.map(|at| tried[at].0));
     let (Some(from), Some(to)) = (carried, beyond) else {
-        return Ok(Found::Capacity(Capacity { carried, beyond }, None));
+        return Ok(Knowledge::Capacity(Capacity { carried, beyond }, None));
     };
     let seeds = plan.seeds.first(SEEDS).to_string();
     let mut row = vec![format!("p{}", group[0].0), from.to_string(), to.to_string(), seeds];
     let before = known.iter().find(|known| known.starts_with(&row)).and_then(|it| found_in(it));
     let again = || search(plan, &plan.points[group[0].0], (from, to), stopped);
-    let Some(is) = before.map_or_else(again, |it| Ok(Some(it)))? else { return Ok(Found::Stopped) };
+    let Some(is) = before.map_or_else(again, |it| Ok(Some(it)))? else {
+        return Ok(Knowledge::Stopped);
+    };
     row.extend([is.carried, is.beyond].map(|it| it.unwrap_or_default().to_string()));
-    Ok(Found::Capacity(is, Some(row)))
+    Ok(Knowledge::Capacity(is, Some(row)))
 }
 
 /// Looks between two rates of which the service carries the lower one; `None` if it was stopped.

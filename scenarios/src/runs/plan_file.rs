@@ -16,7 +16,7 @@ use crate::base::error::Error;
 use crate::base::lists::push_new;
 use crate::base::seeds::Seeds;
 use crate::base::terminal::Terminal;
-use crate::load::catalog::{Found, stored_name};
+use crate::load::catalog::{ScenarioFile, stored_name};
 use crate::load::draft::file::unknown_format;
 use crate::load::migrate;
 use crate::load::moved;
@@ -301,7 +301,7 @@ fn parse(manifest: &Json, dir: &Path) -> Result<Option<PlanFile>, Error> {
             let path = dir.join(name);
             let text = fs::read_to_string(&path).map_err(Error::io("read", path))?;
             let (shown, stem) = (shown.to_owned(), stem.to_owned());
-            files.push(Found { shown, stem, text, folder: None });
+            files.push(ScenarioFile { shown, stem, text, folder: None });
         }
         let [Some(name), Some(reference)] =
             ["name", "reference"].map(|key| scenario[key].as_str().map(str::to_owned))

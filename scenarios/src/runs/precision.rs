@@ -33,7 +33,7 @@ const STATS: [Stat; 4] = [Stat::P50, Stat::P90, Stat::P99, Stat::Mean];
 
 impl Precision {
     /// The statistic at a point, with the interval of one of `looks`; `None` if it is not known yet.
-    pub fn found(&self, aggregate: &Aggregate, looks: u32) -> Option<Found> {
+    pub fn found(&self, aggregate: &Aggregate, looks: u32) -> Option<Attained> {
         let observations = aggregate.samples.get(self.metric.name).map_or(&[][..], Vec::as_slice);
         let sample = CensoredSample::new(observations.iter().copied());
         let confidence = Confidence::of_looks(looks);
@@ -56,13 +56,13 @@ impl Precision {
             }
         };
         match found? {
-            (value, Interval { lo: Some(lo), hi: Some(hi) }) => Some(Found { value, lo, hi }),
+            (value, Interval { lo: Some(lo), hi: Some(hi) }) => Some(Attained { value, lo, hi }),
             _ => None,
         }
     }
 
     /// Whether that is known well enough.
-    pub fn is_reached(&self, found: &Found) -> bool {
+    pub fn is_reached(&self, found: &Attained) -> bool {
         (found.hi - found.lo) / 2.0 <= found.value.abs() * self.percent / 100.0
     }
 
@@ -78,7 +78,7 @@ impl Precision {
 
 /// A statistic with its interval.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Found {
+pub struct Attained {
     /// The statistic.
     pub value: f64,
     /// The lower end of its interval.
@@ -128,7 +128,7 @@ pub(crate) struct Adaptive {
     /// The most seeds that it would have taken.
     pub most: u64,
     /// The statistic at each point; `None` where it is not known.
-    pub found: Vec<Option<Found>>,
+    pub found: Vec<Option<Attained>>,
 }
 
 impl Adaptive {

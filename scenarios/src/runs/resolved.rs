@@ -14,7 +14,7 @@ use crate::base::key;
 use crate::base::seeds::Seeds;
 use crate::base::setting_names::short_setting;
 use crate::base::values::{at, inline, plain, settings, text};
-use crate::load::catalog::{Found, RESOLVED};
+use crate::load::catalog::{RESOLVED, ScenarioFile};
 use crate::load::curve::{CURVE, RATE};
 use crate::load::derived::Derived;
 use crate::load::identity::RESOLVED_FROM_PATH;
@@ -204,7 +204,7 @@ fn stored_scenario(dir: &Path, stem: &str, recorded: Recorded) -> Option<Scenari
     let text = crate::load::moved::opened_from(&path, &fs::read_to_string(&path).ok()?);
     let (shown, text) =
         (path.display().to_string(), crate::load::migrate::rules::stored_text(&text));
-    let found = Found { shown, stem: recorded.name.clone(), text, folder: None };
+    let found = ScenarioFile { shown, stem: recorded.name.clone(), text, folder: None };
 
     let recorded = Recorded { files: vec![found], ..recorded };
     let scenario = scenario::restore(&[recorded], &Overrides::default(), false).ok()?.pop()?;

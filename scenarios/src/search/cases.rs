@@ -20,7 +20,7 @@ use sim_core::outcome::{Outcome, Verdict};
 const AIMED: &str = "drawn settings, and faults aimed at earlier runs";
 
 /// One run of a search.
-pub(crate) struct Case {
+pub(crate) struct DrawnCase {
     pub(crate) point: Point,
     pub(crate) seed: u64,
     /// The point of the scenario that it was drawn around.
@@ -33,7 +33,7 @@ pub(crate) struct Case {
     pub(super) series: Option<Series>,
 }
 
-impl Case {
+impl DrawnCase {
     pub(super) fn is_short(&self) -> bool {
         self.way == SHORT
     }
@@ -130,35 +130,35 @@ impl<'a> Swarm<'a> {
     }
 
     /// The resolved settings of the point that a case was drawn around.
-    pub(crate) fn base(&self, case: &Case) -> &Json {
+    pub(crate) fn base(&self, case: &DrawnCase) -> &Json {
         &self.bases[case.base].document
     }
 
     /// That point.
-    pub(crate) fn origin(&self, case: &Case) -> &'a Point {
+    pub(crate) fn origin(&self, case: &DrawnCase) -> &'a Point {
         self.bases[case.base].point
     }
 
     /// The properties that count in a case beside its own guarantees. A guarantee of the scenario is not among them: drawn
     /// settings may give it up, and its violation then says nothing of the scenario.
-    pub(super) fn unguaranteed(&self, case: &Case) -> &[String] {
+    pub(super) fn unguaranteed(&self, case: &DrawnCase) -> &[String] {
         &self.bases[case.base].unguaranteed
     }
 
     /// Whether the scenario names this property under `[expect]`.
-    pub(super) fn expects(&self, case: &Case, property: &str) -> bool {
+    pub(super) fn expects(&self, case: &DrawnCase, property: &str) -> bool {
         self.bases[case.base].expected.iter().any(|name| name == property)
     }
 
     /// Whether a case is the scenario itself, and that has faults or expected properties. Its end may be what it is about.
-    pub(super) fn is_scripted(&self, case: &Case) -> bool {
+    pub(super) fn is_scripted(&self, case: &DrawnCase) -> bool {
         let base = &self.bases[case.base];
         case.is_as_written()
             && !(base.expected.is_empty() && base.point.simulation.setup().faults.is_empty())
     }
 
     /// Whether some cases around the same point are [short](Case::is_short).
-    pub(super) fn has_short_cases(&self, case: &Case) -> bool {
+    pub(super) fn has_short_cases(&self, case: &DrawnCase) -> bool {
         self.bases[case.base].can_be_shortened()
     }
 
@@ -182,9 +182,9 @@ impl<'a> Swarm<'a> {
     pub(super) fn next_of_series(
         &self,
         (number, events): (u64, u64),
-        last: &Case,
+        last: &DrawnCase,
         shown: (&Outcome, &Milestones),
-    ) -> Option<Case> {
+    ) -> Option<DrawnCase> {
         let (mut series, base) = (last.series.clone()?, &self.bases[last.base]);
         let stage = Stage {
             has_program: !key::ATTACK.at(&series.document).is_null(),
@@ -198,7 +198,7 @@ impl<'a> Swarm<'a> {
         document[key::FAULT.path] = json!(series.schedule.faults);
         let point = self.build(document, base, events)?;
         let (seed, drawn) = (last.seed, last.drawn.clone());
-        Some(Case { point, seed, base: last.base, way: AIMED, drawn, series: Some(series) })
+        Some(DrawnCase { point, seed, base: last.base, way: AIMED, drawn, series: Some(series) })
     }
 
     fn build(&self, mut document: Json, base: &Base<'_>, events: u64) -> Option<Point> {
@@ -208,7 +208,7 @@ impl<'a> Swarm<'a> {
     }
 
     /// The case with this number, whose run has at most so many events.
-    pub(super) fn case(&self, number: u64, events: u64, style: Style) -> Option<Case> {
+    pub(super) fn case(&self, number: u64, events: u64, style: Style) -> Option<DrawnCase> {
         let count = self.bases.len() as u64;
         let (at, turn) = ((number % count) as usize, number / count);
         let (base, mut dice) = (&self.bases[at], Dice::new(number));
@@ -227,7 +227,7 @@ impl<'a> Swarm<'a> {
         } else {
             number
         };
-        (point.allowed.len() <= base.point.allowed.len()).then_some(Case {
+        (point.allowed.len() <= base.point.allowed.len()).then_some(DrawnCase {
             point,
             seed,
             base: at,
@@ -238,7 +238,7 @@ impl<'a> Swarm<'a> {
     }
 
     /// Whether a run that stalled was only slow: it does not stall with a longer liveness timeout. Drawn timers may need that.
-    pub(crate) fn recovers_with_longer_timeout(&self, case: &Case) -> bool {
+    pub(crate) fn recovers_with_longer_timeout(&self, case: &DrawnCase) -> bool {
         let longer = if Policy::of(case.point.entry).is_slow(&case.point) { 4 } else { 16 };
         // What the scenario itself asks for is judged as it asks.
         if case.is_as_written() || (self.bases[case.base].is_set)("liveness_timeout") {
@@ -266,12 +266,12 @@ impl<'a> Swarm<'a> {
     }
 
     /// The case without the limit of the search on its events.
-    pub(super) fn without_limit(&self, case: &Case) -> Case {
+    pub(super) fn without_limit(&self, case: &DrawnCase) -> DrawnCase {
         let mut document = case.point.resolved();
         document[key::LIMITS.path] = self.base(case)[key::LIMITS.path].clone();
         let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
         let point = point.unwrap_or_else(|_| unreachable!("it was valid with a lower limit"));
-        Case { point, drawn: case.drawn.clone(), series: case.series.clone(), ..*case }
+        DrawnCase { point, drawn: case.drawn.clone(), series: case.series.clone(), ..*case }
     }
 }
 
@@ -316,7 +316,7 @@ mod tests {
             let text = format!("protocol = \"{}\"\n", entry.name);
             let scenario = crate::load::scenario::of_text(entry.name, &text).unwrap_or_else(|_| panic!("{text}"));
             let swarm = Swarm::new(&scenario);
-            let cases: Vec<Case> = (0..500).filter_map(|number| swarm.case(number, 1, Style::Swarm)).collect();
+            let cases: Vec<DrawnCase> = (0..500).filter_map(|number| swarm.case(number, 1, Style::Swarm)).collect();
             assert!(cases.len() >= 450, "{}: only {} of 500 cases are valid", entry.name, cases.len());
             let faults = || cases.iter().flat_map(|case| &case.point.simulation.setup().faults);
             let kinds: BTreeSet<Kind> = faults().map(|spec| spec.fault.kind()).collect();

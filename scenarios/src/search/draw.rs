@@ -10,7 +10,7 @@ use sim_core::milestone::Milestones;
 use sim_core::outcome::{FaultEvent, Outcome, Verdict};
 
 use super::base::Style;
-use super::cases::Case;
+use super::cases::DrawnCase;
 use super::machines::{BLACKOUTS, OPENING};
 use super::tally::CASES_OF_A_TEST;
 use super::{Observer, Search, Tally};
@@ -48,7 +48,7 @@ const FIRST_CASES_OF_A_TEST: u64 = 64;
 
 /// A case that was run.
 pub(crate) struct Run {
-    pub(crate) case: Case,
+    pub(crate) case: DrawnCase,
     pub(crate) outcome: Outcome,
     pub(super) events: u64,
     /// The text by which its failure is known.
@@ -84,7 +84,7 @@ enum Made {
     Run(Box<Run>, Option<Option<String>>),
     /// The protocol does not take its settings.
     Refused,
-    Cancelled(Box<Case>),
+    Cancelled(Box<DrawnCase>),
     Skipped,
 }
 
@@ -93,7 +93,7 @@ enum Made {
 pub(super) struct Batch {
     pub(super) counterexample: Option<Run>,
     pub(super) difference: Option<String>,
-    pub(super) cancelled: Option<Case>,
+    pub(super) cancelled: Option<DrawnCase>,
 }
 
 impl Search<'_> {
@@ -264,7 +264,7 @@ impl Search<'_> {
     }
 
     /// The error is a case whose run was cancelled.
-    pub(super) fn run_case(&self, case: Case) -> Result<Run, Box<Case>> {
+    pub(super) fn run_case(&self, case: DrawnCase) -> Result<Run, Box<DrawnCase>> {
         let simulation = case.point.simulation.as_ref();
         let has_failed = Cell::new(false);
         let run = || {

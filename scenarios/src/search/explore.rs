@@ -34,7 +34,7 @@ pub(crate) struct Failure {
 
 /// What a search found.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Found {
+pub(crate) struct ExploredFailure {
     /// The largest bounds within which every order was tried.
     pub complete: Option<Bounds>,
     /// The bounds of the last step.
@@ -67,8 +67,8 @@ fn steps(most: Bounds) -> impl Iterator<Item = Bounds> {
 pub(crate) fn search(
     simulation: &dyn Simulation,
     task: &Task,
-    told: &dyn Fn(&Found),
-) -> Option<Found> {
+    told: &dyn Fn(&ExploredFailure),
+) -> Option<ExploredFailure> {
     let mut complete = None;
     let mut found = None;
     for bounds in steps(task.bounds) {
@@ -86,11 +86,17 @@ pub(crate) fn search(
 }
 
 /// Searches within these bounds; `None` if the simulation cannot be explored.
-fn within(simulation: &dyn Simulation, task: &Task, bounds: Bounds) -> Option<Found> {
+fn within(simulation: &dyn Simulation, task: &Task, bounds: Bounds) -> Option<ExploredFailure> {
     let start = simulation.explore(task.seed, &[], bounds)?;
     let has_digests = start.has_digests;
-    let mut found =
-        Found { complete: None, last: bounds, seen: 1, left: 0, has_digests, failure: None };
+    let mut found = ExploredFailure {
+        complete: None,
+        last: bounds,
+        seen: 1,
+        left: 0,
+        has_digests,
+        failure: None,
+    };
     let failure = |order: &[u16], position: Position| {
         let (property, witness) = position.violation?;
         let order = simulation.words_of_order(task.seed, order, bounds);

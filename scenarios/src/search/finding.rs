@@ -7,7 +7,7 @@ use records::guard::guarded;
 use sim_core::outcome::Outcome;
 
 use super::base::Style;
-use super::cases::Case;
+use super::cases::DrawnCase;
 use super::draw::Run;
 use super::origin::{self, Origin};
 use super::{Budget, Corpus, Observer, Search, Tally};
@@ -149,7 +149,7 @@ impl Search<'_> {
         failure: &Failure,
         mut tally: Tally,
         observer: &dyn Observer,
-    ) -> Option<Case> {
+    ) -> Option<DrawnCase> {
         // Setting a run up costs as much as two thousand events, so little is gained below that.
         let is_long = cost(long.events, self.event_cost()) > 3 * cost(0, 1);
         // A storm of machines has its own way to become short.
@@ -191,7 +191,7 @@ impl Search<'_> {
     /// `None` if the case does not fail again. It is not run again if its outcome is given.
     fn shrink(
         &self,
-        (case, outcome): (&Case, Option<&Outcome>),
+        (case, outcome): (&DrawnCase, Option<&Outcome>),
         work: u64,
         subject: &Option<String>,
         progress: &(dyn Fn(&Shrunk) + Sync),
@@ -219,7 +219,7 @@ impl Search<'_> {
     }
 
     /// What the user has written stays, because a failure without it may have another cause.
-    fn fixed_paths(&self, case: &Case) -> Vec<String> {
+    fn fixed_paths(&self, case: &DrawnCase) -> Vec<String> {
         let written = self.swarm.origin(case);
         let mut paths;
         if self.request.test.is_some() {

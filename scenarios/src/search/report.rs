@@ -2,7 +2,7 @@
 
 use sim_core::outcome::Verdict;
 
-use super::cases::Case;
+use super::cases::DrawnCase;
 use super::replay::Replayed;
 use super::{Finding, Search, Tally};
 use crate::base::status::Status;
@@ -14,7 +14,7 @@ pub(crate) struct Report {
     /// Where two runs of one seed differ first.
     pub(crate) difference: Option<String>,
     /// The first case whose run was cancelled.
-    pub(crate) cancelled: Option<Case>,
+    pub(crate) cancelled: Option<DrawnCase>,
     pub(crate) is_interrupted: bool,
     /// Why a search without a failure is no pass.
     pub(crate) gaps: Vec<String>,

@@ -7,7 +7,7 @@ use sim_core::outcome::{Judgement, Measure, Outcome, ViolationEvent};
 use sim_core::time::{Duration, Time};
 
 use super::base::guarantees;
-use super::cases::{Case, Swarm};
+use super::cases::{DrawnCase, Swarm};
 use super::machines::FIRST_BOOT;
 use crate::base::key;
 use crate::base::registry;
@@ -164,7 +164,7 @@ impl Tally {
         work
     }
 
-    pub(super) fn add_faults(&mut self, case: &Case, outcome: &Outcome, evidence: Evidence) {
+    pub(super) fn add_faults(&mut self, case: &DrawnCase, outcome: &Outcome, evidence: Evidence) {
         let (policy, specs) = (Policy::of(case.point.entry), &case.point.simulation.setup().faults);
         let (mut tried, mut effective) = (BTreeSet::new(), BTreeSet::new());
         for strike in &outcome.strikes {
@@ -187,7 +187,7 @@ impl Tally {
         self.evidence.add(evidence);
     }
 
-    pub(super) fn add(&mut self, case: &Case, outcome: &Outcome, swarm: &Swarm<'_>) {
+    pub(super) fn add(&mut self, case: &DrawnCase, outcome: &Outcome, swarm: &Swarm<'_>) {
         self.runs += 1;
         self.within_model += u64::from(outcome.assumptions_held);
         self.undecided += u64::from(outcome.is_cut || outcome.reason == "checker");

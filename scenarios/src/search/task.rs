@@ -44,7 +44,7 @@ pub struct Task {
     pub shrink_for: std::time::Duration,
     /// Hears of a failure as soon as it is saved, and of the progress of a long search.
     pub announce: fn(&str),
-    /// Called once after each run that [`Found::runs`] counts, before any other case is run. Returns what it has shown.
+    /// Called once after each run that [`SearchResult::runs`] counts, before any other case is run. Returns what it has shown.
     pub after_run: fn() -> Evidence,
     /// How the lines of its progress begin.
     pub name: String,
@@ -83,7 +83,7 @@ impl Task {
 /// What a search has tried and found.
 #[derive(Default)]
 #[non_exhaustive]
-pub struct Found {
+pub struct SearchResult {
     /// Its runs.
     pub runs: u64,
     /// Those that reached a limit.
@@ -176,7 +176,7 @@ pub fn spawn(entry: &'static Entry, work: impl FnOnce() + Send + 'static) -> Res
 ///
 /// # Errors
 /// When a word or a kept case is invalid.
-pub fn search(task: &Task) -> Result<Found, String> {
+pub fn search(task: &Task) -> Result<SearchResult, String> {
     // The program `synod` knows nothing of a test.
     let is_useful = |line: &&str| !line.contains("synod explain");
     let plain = |error: String| Vec::from_iter(error.lines().filter(is_useful)).join("\n");
@@ -310,7 +310,7 @@ impl<'a> Client<'a> {
         report: Report,
         scenario: &Scenario,
         kinds: Option<&[&'static str]>,
-    ) -> Found {
+    ) -> SearchResult {
         let Report { replayed, tally, finding, difference, gaps, .. } = report;
         let mut notes = replayed.notes;
         let mut counterexample = finding.map(|finding| self.counterexample(finding));
@@ -342,7 +342,7 @@ impl<'a> Client<'a> {
         let mut faults =
             BTreeMap::from_iter(policy.names().filter(|_| !has_job).map(|name| (name, 0)));
         faults.extend(tally.reached());
-        let mut found = Found {
+        let mut found = SearchResult {
             files: replayed.files,
             runs: tally.runs,
             next: tally.next,

@@ -5,7 +5,7 @@ use sim_core::fault::{Exit, Fault, FaultKind as Kind, FaultSpec};
 use super::runs::Runs;
 
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Case {
+pub(super) enum Circumstance {
     /// It changes little, and only `explain` names it.
     Minor,
     Always,
@@ -47,14 +47,14 @@ pub(super) enum Case {
     Own(fn(&Runs<'_>) -> bool),
 }
 
-pub(super) const CUTS: Case = Case::Of(&[Kind::Partition, Kind::OneWay]);
-pub(super) const SLOW_DISKS: Case = Case::Of(&[Kind::DiskStall, Kind::DiskSlow]);
+pub(super) const CUTS: Circumstance = Circumstance::Of(&[Kind::Partition, Kind::OneWay]);
+pub(super) const SLOW_DISKS: Circumstance = Circumstance::Of(&[Kind::DiskStall, Kind::DiskSlow]);
 
 pub(super) fn ends(spec: &FaultSpec, exit: Exit) -> bool {
     matches!(spec.fault, Fault::Crash { .. }) && spec.fault.exit() == exit
 }
 
-impl Case {
+impl Circumstance {
     pub(super) fn holds(self, runs: &Runs<'_>) -> bool {
         let (run, config) = (runs.simulation, &runs.protocol);
         let (setup, mut faults) = (run.setup(), runs.faults.iter());

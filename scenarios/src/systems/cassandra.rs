@@ -8,7 +8,7 @@ use sim_core::settings::{Origin, Settings, Value};
 use sim_core::setup::region_of;
 
 use super::System;
-use super::case::Case::{Both, Clocks, Ends, Faults, Of, Own, PowerFailure};
+use super::case::Circumstance::{Both, Clocks, Ends, Faults, Of, Own, PowerFailure};
 use super::difference::Bound::{Computed, Unknown};
 use super::difference::Figure::{Loss, Outage, Recovery};
 use super::difference::{Difference, differs, minor};

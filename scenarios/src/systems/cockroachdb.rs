@@ -4,8 +4,8 @@ use serde_json::{Value as Json, json};
 use sim_core::fault::FaultKind as Kind;
 use sim_core::time::{Duration, DurationRange};
 
-use super::case::Case;
-use super::case::Case::{Both, Clocks, Of, SeveralLost};
+use super::case::Circumstance;
+use super::case::Circumstance::{Both, Clocks, Of, SeveralLost};
 use super::difference::Bound::{To, WholeFault};
 use super::difference::Figure::Recovery;
 use super::difference::{Difference, KEEPS_CONNECTIONS, STARTS_SLOWLY, differs, minor};
@@ -31,7 +31,7 @@ pub(super) const SYSTEM: System = System {
 const DIFFERENCES: &[Difference] = &[
     differs(
         "further ranges",
-        Both(&SeveralLost, &Case::Sharded),
+        Both(&SeveralLost, &Circumstance::Sharded),
         "has many ranges, and each stops that loses two of its three replicas; this is one range",
     )
     .worse(&[(Recovery, WholeFault)]),

@@ -6,7 +6,7 @@ use sim_core::time::Duration;
 
 use super::System;
 use super::case::CUTS;
-use super::case::Case::{Awaited, Both, Ends, Of, Own, Restarts, Unset};
+use super::case::Circumstance::{Awaited, Both, Ends, Of, Own, Restarts, Unset};
 use super::difference::Bound::{Computed, Unknown};
 use super::difference::Figure::{Latency, Recovery};
 use super::difference::{Difference, differs, minor};

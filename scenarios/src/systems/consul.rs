@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::time::Duration;
 
-use super::case::Case::{Both, Of, OfLeader, Own, PerSync, Reads, Set, SeveralLost};
+use super::case::Circumstance::{Both, Of, OfLeader, Own, PerSync, Reads, Set, SeveralLost};
 use super::case::SLOW_DISKS;
 use super::difference::Bound::{By, Computed, Unknown};
 use super::difference::Figure::{Latency, Outage, Recovery};

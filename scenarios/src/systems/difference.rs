@@ -2,7 +2,7 @@
 
 use sim_core::fault::{FaultKind, FaultSpec};
 
-use super::case::{CUTS, Case};
+use super::case::{CUTS, Circumstance};
 use super::runs::Runs;
 use crate::base::numbers::and;
 
@@ -70,7 +70,7 @@ pub(super) struct Difference {
     pub(super) keys: &'static str,
     /// Whether `name` is an argument for something that a server's files do not establish.
     pub(super) is_unknown: bool,
-    pub(super) case: Case,
+    pub(super) case: Circumstance,
     /// What the real system does, to follow "Real NAME".
     pub(super) words: &'static str,
     /// None if the verdict counts it already, or if it only says what a setting stands for.
@@ -78,22 +78,26 @@ pub(super) struct Difference {
     better: &'static [(Figure, Bound)],
 }
 
-pub(super) const fn differs(name: &'static str, case: Case, words: &'static str) -> Difference {
+pub(super) const fn differs(
+    name: &'static str,
+    case: Circumstance,
+    words: &'static str,
+) -> Difference {
     Difference { name, keys: "", is_unknown: false, case, words, worse: &[], better: &[] }
 }
 
 pub(super) const fn minor(words: &'static str) -> Difference {
-    differs("", Case::Minor, words)
+    differs("", Circumstance::Minor, words)
 }
 
 /// Keys that can decide a result, and are not modelled.
-pub(super) const fn key(keys: &'static str, case: Case, words: &'static str) -> Difference {
+pub(super) const fn key(keys: &'static str, case: Circumstance, words: &'static str) -> Difference {
     Difference { keys, ..differs("", case, words) }
 }
 
 /// A setting that matters under faults, where the files leave it [unknown](super::server_file::ServerFile::unknown).
 pub(super) const fn unknown(argument: &'static str) -> Difference {
-    Difference { is_unknown: true, ..differs(argument, Case::Faults, "") }
+    Difference { is_unknown: true, ..differs(argument, Circumstance::Faults, "") }
 }
 
 /// The same for a timeout, which may also be shorter than assumed. That does not help a cluster that never recovers.
@@ -121,7 +125,10 @@ pub(crate) fn unsettled(arguments: &[String]) -> String {
 pub(super) const fn starts_slowly(words: &'static str) -> Difference {
     differs(
         "start-up time",
-        Case::Both(&Case::Unset("start_up"), &Case::Awaited(&Case::Restarts)),
+        Circumstance::Both(
+            &Circumstance::Unset("start_up"),
+            &Circumstance::Awaited(&Circumstance::Restarts),
+        ),
         words,
     )
 }
@@ -134,7 +141,7 @@ pub(super) const STARTS_SLOWLY: Difference =
 /// For a preset whose links work as soon as a cut ends.
 pub(super) const KEEPS_CONNECTIONS: Difference = differs(
     "TCP's backoff",
-    Case::Both(&Case::Unset("peer_timeout"), &Case::Awaited(&CUTS)),
+    Circumstance::Both(&Circumstance::Unset("peer_timeout"), &Circumstance::Awaited(&CUTS)),
     "may wait for TCP's next retransmission after a partition, which can take as long again; peer_timeout= models that",
 )
 .worse(&[(Figure::Recovery, Bound::Computed(with_retransmission))]);
@@ -149,9 +156,9 @@ fn with_retransmission(runs: &Runs<'_>, outage: f64) -> f64 {
 /// Few writes fall into a short lag, so a sample of runs can miss its loss. `rpo` counts it anyway.
 pub(super) const LOSES_THE_LAG: Difference = differs(
     "replication lag",
-    Case::Both(
-        &Case::Own(|runs| runs.protocol["acks"] == 1 && !runs.has_own_lag()),
-        &Case::OfLeader(&Case::Of(&[FaultKind::Crash])),
+    Circumstance::Both(
+        &Circumstance::Own(|runs| runs.protocol["acks"] == 1 && !runs.has_own_lag()),
+        &Circumstance::OfLeader(&Circumstance::Of(&[FaultKind::Crash])),
     ),
     "loses with any primary the acknowledged writes that its followers lack; lag= sets how far yours are behind",
 );
@@ -241,7 +248,7 @@ pub(super) const HIDDEN: Difference = Difference {
     keys: "include",
     ..differs(
         "the settings that the file inserts",
-        Case::Always,
+        Circumstance::Always,
         "may behave otherwise; put them into the file, or add 'server_file.not_modelled=[]' if none matters",
     )
 }

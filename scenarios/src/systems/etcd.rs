@@ -4,7 +4,7 @@ use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, Fault, FaultKind as Kind};
 use sim_core::time::Duration;
 
-use super::case::Case::Of;
+use super::case::Circumstance::Of;
 use super::case::SLOW_DISKS;
 use super::difference::Bound::{Computed, Unknown, WholeFault};
 use super::difference::Figure::Recovery;

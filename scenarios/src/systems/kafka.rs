@@ -8,7 +8,9 @@ use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::settings::{Settings, Value};
 use sim_core::time::{Duration, DurationRange};
 
-use super::case::Case::{Always, Both, Faults, Not, OfLeader, Own, Reads, Restarts, Set, Silence};
+use super::case::Circumstance::{
+    Always, Both, Faults, Not, OfLeader, Own, Reads, Restarts, Set, Silence,
+};
 use super::deployment::MOST_IN_REVIEW;
 use super::difference::Bound::{By, Computed, Unknown};
 use super::difference::Figure::{Latency, Loss, Outage, Recovery};

@@ -5,7 +5,7 @@ use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::time::{Duration, DurationRange};
 
 use super::System;
-use super::case::Case::{Clocks, Ends, Of};
+use super::case::Circumstance::{Clocks, Ends, Of};
 use super::difference::Bound::{By, Unknown};
 use super::difference::Figure::{Metric, Recovery};
 use super::difference::{Difference, differs, minor};

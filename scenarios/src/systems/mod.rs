@@ -179,7 +179,7 @@ impl System {
     pub(crate) fn possible_differences(&self, runs: &Runs<'_>) -> Vec<String> {
         let mut runs = runs.clone();
         runs.outage = f64::INFINITY;
-        self.described(|it| matches!(it.case, case::Case::Minor) || it.case.holds(&runs))
+        self.described(|it| matches!(it.case, case::Circumstance::Minor) || it.case.holds(&runs))
     }
 
     fn described(&self, is_wanted: impl Fn(&Difference) -> bool) -> Vec<String> {

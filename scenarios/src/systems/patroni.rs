@@ -8,7 +8,7 @@ use sim_core::fault::{Exit, FaultKind as Kind};
 use sim_core::settings::Settings;
 use sim_core::time::Duration;
 
-use super::case::Case::{
+use super::case::Circumstance::{
     Always, Both, Ends, Faults, Of, OfLeader, Own, PowerFailure, Restarts, Set,
 };
 use super::difference::Bound::{By, Unknown, WholeFault};

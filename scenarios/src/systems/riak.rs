@@ -3,8 +3,8 @@
 use serde_json::{Value as Json, json};
 
 use super::System;
-use super::case::Case;
-use super::case::Case::{PowerFailure, SeveralLost};
+use super::case::Circumstance;
+use super::case::Circumstance::{PowerFailure, SeveralLost};
 use super::difference::Bound::{To, Unknown};
 use super::difference::Figure::{Outage, Recovery};
 use super::difference::{Difference, KEEPS_CONNECTIONS, STARTS_SLOWLY, differs, minor};
@@ -36,7 +36,7 @@ const DIFFERENCES: &[Difference] = &[
     // riak_core_node_watcher.erl, and Erlang's `net_ticktime`.
     differs(
         "the detection of silent nodes",
-        Case::SilentQuorum,
+        Circumstance::SilentQuorum,
         "notices a silent node after 45 to 75 s; until then, keys without a quorum fail",
     )
     .worse(&[(Outage, To(75_000.0))]),

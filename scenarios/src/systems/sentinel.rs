@@ -9,7 +9,9 @@ use sim_core::section::keys_of;
 use sim_core::time::Duration;
 
 use super::case::CUTS;
-use super::case::Case::{Both, Faults, Not, OfLeader, Own, PowerFailure, Restarts, Set, Silence};
+use super::case::Circumstance::{
+    Both, Faults, Not, OfLeader, Own, PowerFailure, Restarts, Set, Silence,
+};
 use super::difference::Bound::{By, To, Unknown, WholeFault};
 use super::difference::Figure::{Loss, Outage, Recovery};
 use super::difference::{

@@ -5,7 +5,7 @@ use sim_core::fault::FaultKind as Kind;
 use sim_core::time::Duration;
 
 use super::System;
-use super::case::Case::Of;
+use super::case::Circumstance::Of;
 use super::difference::{Difference, differs, minor};
 use super::flag::Form::{Count, Seconds};
 use super::flag::{Flag, REMOVE, flag, missing};

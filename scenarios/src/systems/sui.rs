@@ -3,7 +3,7 @@
 use sim_core::fault::FaultKind as Kind;
 
 use super::System;
-use super::case::Case::{Always, Of};
+use super::case::Circumstance::{Always, Of};
 use super::difference::Bound::{By, Unknown};
 use super::difference::Figure::Latency;
 use super::difference::{Difference, differs, minor};

@@ -7,7 +7,7 @@ use sim_core::settings::Settings;
 use sim_core::simulation::Entry;
 use sim_core::time::{Duration, DurationRange};
 
-use super::Case;
+use super::TeamDraft;
 use crate::base::document::{entry_mut, items, items_mut, text_of};
 use crate::base::key;
 use crate::base::numbers::{spoken, times};
@@ -86,7 +86,7 @@ pub(crate) fn spans(root: &Settings) -> Vec<DurationRange> {
 }
 
 /// Gives the fault of a use case the time of some steps.
-pub(super) fn fit_faults(case: &mut Case<'_>) {
+pub(super) fn fit_faults(case: &mut TeamDraft<'_>) {
     let (word, calls, shortest) = FEW_STEPS;
     let lasts = (slowest_call(case.root) * calls).clamp(shortest, Duration::LONGEST);
     for fault in entry_mut(case.root, "fault").map(items_mut).unwrap_or_default() {
@@ -99,12 +99,12 @@ pub(super) fn fit_faults(case: &mut Case<'_>) {
 }
 
 /// The setting that fixes the times of the requests, if there is one.
-pub(super) fn timed_load(case: &Case<'_>) -> Option<&'static str> {
+pub(super) fn timed_load(case: &TeamDraft<'_>) -> Option<&'static str> {
     let is_used = |path: &&str| case.root.at(path).is_some_and(|it| plain(it) != json!([]));
     ["workload.rate", "workload.operations"].into_iter().find(is_used)
 }
 
-pub(super) fn describe_calls(case: &mut Case<'_>) {
+pub(super) fn describe_calls(case: &mut TeamDraft<'_>) {
     limit_calls(case);
     if let Some(path) = timed_load(case)
         && case.entry.problem != "decision"
@@ -122,11 +122,11 @@ pub(super) fn describe_calls(case: &mut Case<'_>) {
 }
 
 /// Whether the agents of a case repeat a call only so often, even if it does not say so.
-pub(super) fn gives_up(case: &Case<'_>) -> bool {
+pub(super) fn gives_up(case: &TeamDraft<'_>) -> bool {
     ["decision", super::pipeline::JOB].contains(&case.entry.problem)
 }
 
-fn assume_timeout(case: &mut Case<'_>, (path, what): (&str, &str), awaited: Duration) {
+fn assume_timeout(case: &mut TeamDraft<'_>, (path, what): (&str, &str), awaited: Duration) {
     let timeout = (awaited * MARGIN).clamp(Duration::from_secs(1), Duration::LONGEST);
     case.assume(
         path,
@@ -135,7 +135,7 @@ fn assume_timeout(case: &mut Case<'_>, (path, what): (&str, &str), awaited: Dura
     );
 }
 
-fn limit_calls(case: &mut Case<'_>) {
+fn limit_calls(case: &mut TeamDraft<'_>) {
     let slowest = slowest_attempt(case.root);
     let failure = [
         "workload.call_errors",
@@ -186,7 +186,7 @@ fn keeps_siblings(root: &Settings, entry: &Entry) -> bool {
 }
 
 /// Chooses the step of agents that think, and refuses the keys that it would ignore. A stored run has those keys too.
-pub(super) fn choose_step(case: &mut Case<'_>) {
+pub(super) fn choose_step(case: &mut TeamDraft<'_>) {
     let entry = case.entry;
     if !WITH_STEPS.contains(&entry.problem) {
         return;

@@ -13,7 +13,7 @@ use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{read_at, text_of};
 use crate::base::values;
 
-pub(crate) struct Case<'a> {
+pub(crate) struct TeamDraft<'a> {
     pub(crate) root: &'a mut Settings,
     pub(crate) entry: &'static Entry,
     pub(crate) regions: Vec<String>,
@@ -31,7 +31,7 @@ pub(crate) struct Case<'a> {
     pub(crate) answers: &'a mut Option<Answers>,
 }
 
-impl Case<'_> {
+impl TeamDraft<'_> {
     pub(super) fn has(&self, path: &str) -> bool {
         self.root.at(path).is_some()
     }

@@ -4,12 +4,12 @@ use protocols::problem::decision::PASSING;
 use serde_json::json;
 use sim_core::rng::Ratio;
 
-use super::Case;
+use super::TeamDraft;
 use crate::base::diagnostic::clean;
 use crate::base::key;
 use crate::base::numbers::short;
 
-pub(super) fn describe(case: &mut Case<'_>) {
+pub(super) fn describe(case: &mut TeamDraft<'_>) {
     if !case.has("workload.truth") {
         return;
     }
@@ -38,7 +38,7 @@ pub(super) fn describe(case: &mut Case<'_>) {
 }
 
 /// Other models with the same correlation give a large team another accuracy.
-fn name_correlation(case: &mut Case<'_>) {
+fn name_correlation(case: &mut TeamDraft<'_>) {
     let words = match case.read::<Ratio>(key::TRUTH_CORRELATION.path) {
         Some(share) if !share.is_never() => {
             "correlated agents copy one shared source, which limits what a large team gains"

@@ -12,7 +12,7 @@ use sim_core::time::DurationRange;
 use super::agents::{Agent, Team};
 use super::names::Names;
 use super::nodes::{refuse_strangers, replace_names, seat_controller, seat_services};
-use super::{Case, NODES, OPINIONS, TAKES, TEAM, is_open};
+use super::{NODES, OPINIONS, TAKES, TEAM, TeamDraft, is_open};
 use crate::base::assumed::Assumed;
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{at_mut, items, items_mut};
@@ -24,7 +24,7 @@ use crate::formats::answers::equality::normalized;
 pub(crate) const UNWEIGHTED: &str = "only a voting rule weighs ballots";
 
 /// Makes a node of each agent, replaces names by nodes, and sets what the protocol takes of the team.
-pub(super) fn seat(team: &Team, case: &mut Case<'_>) -> Result<(), Vec<Diagnostic>> {
+pub(super) fn seat(team: &Team, case: &mut TeamDraft<'_>) -> Result<(), Vec<Diagnostic>> {
     let entry = case.entry;
     let own: Vec<String> = team.agents.iter().map(|agent| agent.name.clone()).collect();
     let named_at = case.root.get(TEAM).map(|written| written.origin);
@@ -105,7 +105,7 @@ pub(super) fn as_lists(root: &mut Settings, entry: &Entry) {
 
 /// Where a service has fewer clients than agents, those that `thinking` lists take turns. One time for all must not
 /// leave out the others.
-pub(super) fn give_all_a_turn(team: &Team, case: &mut Case<'_>) {
+pub(super) fn give_all_a_turn(team: &Team, case: &mut TeamDraft<'_>) {
     if !case.entry.about.is_service {
         return;
     }
@@ -123,7 +123,7 @@ pub(super) fn give_all_a_turn(team: &Team, case: &mut Case<'_>) {
     }
 }
 
-fn set_size(case: &mut Case<'_>, origin: Origin) {
+fn set_size(case: &mut TeamDraft<'_>, origin: Origin) {
     let nodes = case.names.all().len();
     if is_open(case.root, NODES) {
         case.set(NODES, &json!(nodes), origin);
@@ -138,7 +138,7 @@ fn column<T: serde::Serialize>(team: &Team, of: impl Fn(&Agent) -> T) -> Json {
 }
 
 /// Weights need a rule. This one is the default quorum, counted by weight.
-fn admit_weights(team: &Team, case: &mut Case<'_>) {
+fn admit_weights(team: &Team, case: &mut TeamDraft<'_>) {
     let has_weights = team.is_weighted()
         || case.root.at(key::VOTERS_WEIGHTS.path).is_some_and(|it| !items(it).is_empty());
     if case.entry.name == "voting" && has_weights && !case.has("protocol.quorum") {
@@ -147,7 +147,7 @@ fn admit_weights(team: &Team, case: &mut Case<'_>) {
 }
 
 /// The opinions are the options of a vote that names none.
-fn admit_opinions(case: &mut Case<'_>, entry: &Entry) {
+fn admit_opinions(case: &mut TeamDraft<'_>, entry: &Entry) {
     let opinions = case.read("workload.opinions");
     let usual = protocols::problem::decision::Load::default().options;
     if entry.problem == "decision"
@@ -159,7 +159,7 @@ fn admit_opinions(case: &mut Case<'_>, entry: &Entry) {
 }
 
 /// Sets what a team file says, unless the scenario or the command line says it too. The rest is named as unused.
-fn describe(team: &Team, case: &mut Case<'_>, origin: Origin) {
+fn describe(team: &Team, case: &mut TeamDraft<'_>, origin: Origin) {
     let entry = case.entry;
     let has_workers = entry.problem == "work" && time_workers(team, case, origin);
     if !team.file_has("name") {
@@ -232,7 +232,7 @@ fn thinking(agent: &Agent) -> CallTime {
 }
 
 /// Gives each worker of a lease its own time for a job. Returns `false` if the team has none, or one time replaces them.
-fn time_workers(team: &Team, case: &mut Case<'_>, origin: Origin) -> bool {
+fn time_workers(team: &Team, case: &mut TeamDraft<'_>, origin: Origin) -> bool {
     let listed = case.root.at(TAKES).map_or(0, |it| items(it).len());
     let has_times = team.agents.iter().any(|agent| agent.thinking.is_some());
     if !has_times || listed > team.agents.len() || listed == 0 && !is_open(case.root, TAKES) {

@@ -11,7 +11,7 @@ use sim_core::setup::MAX_NODES;
 use sim_core::target::{Target, Targets};
 use sim_core::time::Duration;
 
-use super::{Case, NODES, TEAM, Team};
+use super::{NODES, TEAM, Team, TeamDraft};
 use crate::base::assumed::Assumed;
 use crate::base::document::{items, text_of};
 use crate::base::key;
@@ -100,31 +100,31 @@ pub(crate) fn paths_of_victims(root: &Settings) -> Vec<String> {
     dividing.map(|lie| format!("{}.against", lie.attack)).collect()
 }
 
-fn asks_for_half(case: &Case<'_>) -> bool {
+fn asks_for_half(case: &TeamDraft<'_>) -> bool {
     !case.is_stored && case.text(AGAINST) == Some(HALF)
 }
 
 /// Saved cases have no team in this sense: their liars are drawn, and deceive the odd nodes.
-fn is_of_team(case: &Case<'_>) -> bool {
+fn is_of_team(case: &TeamDraft<'_>) -> bool {
     !case.is_stored && (case.is_use_case || case.root.get(TEAM).is_some())
 }
 
 /// Chooses the liars of a team that decides, where they would otherwise be drawn.
-pub(super) fn choose_in_team(team: &Team, case: &mut Case<'_>) {
+pub(super) fn choose_in_team(team: &Team, case: &mut TeamDraft<'_>) {
     if is_of_team(case) && case.entry.problem == "decision" {
         choose(Lie::all(case.root), team, case);
     }
 }
 
 /// Chooses the liars whose attack works only if they are known.
-pub(super) fn choose_required(team: &Team, case: &mut Case<'_>) {
+pub(super) fn choose_required(team: &Team, case: &mut TeamDraft<'_>) {
     let mut lies = Lie::all(case.root);
     lies.retain(|lie| lie.strategy == WRONG || asks_for_half(case));
     choose(lies, team, case);
 }
 
 /// Replaces a number of liars by the agents with the most weight and competence, and among equals by the last ones.
-fn choose(lies: Vec<Lie>, team: &Team, case: &mut Case<'_>) {
+fn choose(lies: Vec<Lie>, team: &Team, case: &mut TeamDraft<'_>) {
     let is_vote = case.entry.problem == "decision";
     for lie in lies {
         let [Target::Random(count)] = lie.targets[..] else { continue };
@@ -150,7 +150,7 @@ fn choose(lies: Vec<Lie>, team: &Team, case: &mut Case<'_>) {
 }
 
 /// Chooses open victims, once the number of nodes and the collector are known. The kernel's default is the odd nodes.
-pub(crate) fn assume_victims(case: &mut Case<'_>) {
+pub(crate) fn assume_victims(case: &mut TeamDraft<'_>) {
     if Lie::all(case.root).is_empty() {
         return;
     }
@@ -166,7 +166,7 @@ pub(crate) fn assume_victims(case: &mut Case<'_>) {
 }
 
 /// Writes the attacks that a document asks for as the kernel takes them.
-pub(crate) fn arm(case: &mut Case<'_>) {
+pub(crate) fn arm(case: &mut TeamDraft<'_>) {
     if !Lie::all(case.root).is_empty() {
         choose_required(&Team::read(case.root, case.entry, &mut Vec::new()), case);
     }
@@ -175,7 +175,7 @@ pub(crate) fn arm(case: &mut Case<'_>) {
 }
 
 /// The agent that counts for all, whom a liar must deceive to have any effect.
-fn counter(case: &Case<'_>) -> Option<NodeId> {
+fn counter(case: &TeamDraft<'_>) -> Option<NodeId> {
     let has_collector = case.text("protocol.form") == Some("collector");
     match case.entry.name {
         "voting" if has_collector => Some(NodeId(case.read("protocol.collector").unwrap_or(0))),
@@ -187,7 +187,7 @@ fn counter(case: &Case<'_>) -> Option<NodeId> {
 /// Liars that tell half of the honest nodes one thing and the rest another can split them at any size.
 ///
 /// This resolves the request for such a half, and gives victims to the `dividing` lies that have none.
-fn choose_victims(dividing: &[Lie], case: &mut Case<'_>) {
+fn choose_victims(dividing: &[Lie], case: &mut TeamDraft<'_>) {
     let lies = Lie::all(case.root);
     if dividing.is_empty() && !asks_for_half(case) {
         return;
@@ -239,7 +239,7 @@ fn choose_victims(dividing: &[Lie], case: &mut Case<'_>) {
 
 /// Writes the strategy `wrong` as the kernel and the problem take it. Only the problem knows the correct option, so it
 /// gives these agents their ballots. For the kernel they are Byzantine nodes that run a program of their own.
-fn mislead(case: &mut Case<'_>) {
+fn mislead(case: &mut TeamDraft<'_>) {
     let mut liars: Vec<NodeId> = Vec::new();
     for lie in Lie::all(case.root).iter().filter(|lie| lie.strategy == WRONG) {
         let strategy = format!("{}.strategy", lie.attack);

@@ -17,7 +17,7 @@ pub(crate) mod roles;
 use sim_core::settings::{Origin, Settings};
 
 pub(crate) use self::agents::{Agent, Team};
-pub(crate) use self::case::Case;
+pub(crate) use self::case::TeamDraft;
 #[cfg(feature = "command-line")]
 pub(crate) use self::give::UNWEIGHTED;
 pub(crate) use self::give::options_for;
@@ -74,7 +74,7 @@ pub(crate) fn is_open(root: &Settings, path: &str) -> bool {
 ///
 /// `fit_example` adapts a built-in example. It needs the agents' lists, and what it leaves decides their calls and roles.
 pub(crate) fn give(
-    case: &mut Case<'_>,
+    case: &mut TeamDraft<'_>,
     fit_example: impl FnOnce(&mut Settings),
 ) -> Result<Team, Vec<Diagnostic>> {
     give::as_lists(case.root, case.entry);
@@ -100,7 +100,7 @@ pub(crate) fn give(
 
 /// Chooses what a case leaves open about its agents: who takes a turn, what a step is, whom they heed, and which of
 /// them lie.
-pub(crate) fn assume_conduct(team: &Team, case: &mut Case<'_>) {
+pub(crate) fn assume_conduct(team: &Team, case: &mut TeamDraft<'_>) {
     give::give_all_a_turn(team, case);
     calls::choose_step(case);
     providers::obey_retry_after(case);
@@ -109,7 +109,7 @@ pub(crate) fn assume_conduct(team: &Team, case: &mut Case<'_>) {
 }
 
 /// Names the agents that the words for a role stand for.
-pub(crate) fn cast_roles(team: &Team, case: &mut Case<'_>) {
+pub(crate) fn cast_roles(team: &Team, case: &mut TeamDraft<'_>) {
     liars::choose_required(team, case);
     roles::assign_roles(case);
     if case.entry.problem == "decision" {

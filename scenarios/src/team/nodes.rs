@@ -9,7 +9,7 @@ use sim_core::target::Target;
 
 use super::names::{self, Names};
 use super::panel::by_name;
-use super::{Case, NODES};
+use super::{NODES, TeamDraft};
 use crate::base::diagnostic::{Diagnostic, clean, did_you_mean};
 use crate::base::document::{at_mut, entry_mut, items, items_mut, text_of};
 use crate::base::key;
@@ -27,7 +27,7 @@ pub(super) fn seat_services(root: &mut Settings, entry: &Entry) {
 }
 
 /// Replaces the name of a controller. It follows the replicas, so their number is settled here.
-pub(super) fn seat_controller(case: &mut Case<'_>, entry: &Entry) {
+pub(super) fn seat_controller(case: &mut TeamDraft<'_>, entry: &Entry) {
     const USUAL_COPIES: usize = 3;
     if !entry.traits.has_controller {
         return;
@@ -131,7 +131,7 @@ fn targets(root: &Settings) -> impl Iterator<Item = (&str, Origin)> {
 }
 
 /// The error for a target that is no agent lists the agents.
-pub(super) fn refuse_strangers(case: &mut Case<'_>) {
+pub(super) fn refuse_strangers(case: &mut TeamDraft<'_>) {
     let names = &*case.names;
     let known: Vec<&str> = names.all().iter().map(String::as_str).collect();
     let regions = &case.regions;

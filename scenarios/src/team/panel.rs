@@ -6,7 +6,7 @@ use protocols::problem::decision::{AnswerTable, Answers, THEN};
 use serde_json::json;
 use sim_core::settings::{Field, Origin, Settings, Value};
 
-use super::Case;
+use super::TeamDraft;
 use crate::base::assumed::Assumed;
 use crate::base::diagnostic::Diagnostic;
 use crate::base::document::{at_mut, entry_mut, items, items_mut, take, take_at, text_of, word};
@@ -45,7 +45,7 @@ pub(crate) struct Seats {
 }
 
 /// Makes a node of each agent of the panel, and replaces names of agents by those of their nodes.
-pub(super) fn seat_panel(case: &mut Case<'_>) -> Result<(), Vec<Diagnostic>> {
+pub(super) fn seat_panel(case: &mut TeamDraft<'_>) -> Result<(), Vec<Diagnostic>> {
     let Some(workload) = entry_mut(case.root, "workload") else { return Ok(()) };
     if workload.get("panel").and_then(text_of) == Some(ALL) {
         take(workload, "panel");
@@ -121,7 +121,7 @@ pub(super) fn seat_panel(case: &mut Case<'_>) -> Result<(), Vec<Diagnostic>> {
 }
 
 /// Writes out the names of the panel, and returns those of its agents.
-fn seat(case: &mut Case<'_>, table: &AnswerTable) -> Result<Vec<String>, Vec<Diagnostic>> {
+fn seat(case: &mut TeamDraft<'_>, table: &AnswerTable) -> Result<Vec<String>, Vec<Diagnostic>> {
     take_at(case.root, CASCADE);
     let origin = case.root.at(PANEL).map_or(Origin(0), |panel| panel.origin);
     let written = case.root.at(PANEL).map_or(Ok(Vec::new()), Settings::read::<Vec<String>>);
@@ -165,7 +165,7 @@ fn seat(case: &mut Case<'_>, table: &AnswerTable) -> Result<Vec<String>, Vec<Dia
 }
 
 /// Writes a cascade and a median as the rules of `voting` that give their results.
-fn translate_rule(case: &mut Case<'_>) {
+fn translate_rule(case: &mut TeamDraft<'_>) {
     if case.seats.is_cascade {
         // The last agent outweighs all others. If its call fails, their plurality decides.
         let mut weights = vec![1; case.seats.always.len() - 1];
@@ -202,7 +202,7 @@ pub(super) fn by_name(table: &Settings) -> BTreeMap<String, Settings> {
 }
 
 /// An agent alone is the baseline of the panels, so what happens to those does not happen to it.
-fn leave_alone(case: &mut Case<'_>) {
+fn leave_alone(case: &mut TeamDraft<'_>) {
     for (section, keys) in OF_SEVERAL {
         if let Some(section) = entry_mut(case.root, section) {
             keys.iter().for_each(|key| _ = take(section, key));

@@ -8,7 +8,7 @@ use sim_core::time::{Duration, DurationRange};
 
 use super::calls::longest_call;
 use super::names::Names;
-use super::{Case, NODES, TEAM, Team, providers};
+use super::{NODES, TEAM, Team, TeamDraft, providers};
 use crate::base::document::items;
 use crate::base::key;
 use crate::base::numbers::{spoken_range, times};
@@ -29,7 +29,7 @@ pub(crate) fn plan(root: &Settings) -> Option<Plan> {
 }
 
 /// Makes the agents members of the job, and its runner the only node.
-pub(super) fn seat(team: &Team, case: &mut Case<'_>) {
+pub(super) fn seat(team: &Team, case: &mut TeamDraft<'_>) {
     // What is no number of agents stays, and is refused as a number of nodes.
     let size = case.root.at(NODES).map(|it| it.read::<u16>().map(|count| (count, it.origin)));
     let Ok(size) = size.transpose() else { return };
@@ -52,7 +52,7 @@ pub(super) fn seat(team: &Team, case: &mut Case<'_>) {
 }
 
 /// Names what a pipeline leaves open, and fits the times of its faults and its liveness to its stages.
-pub(super) fn describe(case: &mut Case<'_>) {
+pub(super) fn describe(case: &mut TeamDraft<'_>) {
     if !case.has("workload.stage") {
         case.remark("workload.stage", "each agent is one stage");
     }

@@ -12,7 +12,7 @@ use sim_core::time::Duration;
 use sim_core::workload::Workload;
 
 use super::calls::{gives_up, slowest_attempt, timed_load};
-use super::{Case, Team};
+use super::{Team, TeamDraft};
 use crate::base::diagnostic::clean;
 use crate::base::key;
 use crate::base::numbers::{spoken, times};
@@ -86,7 +86,7 @@ fn tokens(root: &Settings) -> Vec<u64> {
 }
 
 /// A limit on tokens needs their number, and never admits a call that is larger than itself.
-fn refuse_large_calls(team: &Team, providers: &Providers, case: &mut Case<'_>) {
+fn refuse_large_calls(team: &Team, providers: &Providers, case: &mut TeamDraft<'_>) {
     let path = if providers.token_limit.is_some() {
         "workload.token_limit"
     } else {
@@ -111,13 +111,13 @@ fn refuse_large_calls(team: &Team, providers: &Providers, case: &mut Case<'_>) {
 }
 
 /// The SDKs of OpenAI and Anthropic do so without being asked.
-pub(super) fn obey_retry_after(case: &mut Case<'_>) {
+pub(super) fn obey_retry_after(case: &mut TeamDraft<'_>) {
     if read(case.root).has_limits() {
         case.assume(key::OBEYS_RETRY_AFTER.path, &json!(true), "agents obey Retry-After");
     }
 }
 
-pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
+pub(super) fn describe(team: &Team, case: &mut TeamDraft<'_>) {
     let providers = read(case.root);
     refuse_slips(team, &providers, case);
     if !providers.apply() {
@@ -156,7 +156,7 @@ pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
 }
 
 /// The workload with the defaults of its problem; `None` if it is wrong, which the protocol reports.
-fn workload(case: &Case<'_>) -> Option<Workload> {
+fn workload(case: &TeamDraft<'_>) -> Option<Workload> {
     let nodes = case.read(super::NODES);
     let setup = Setup::new(nodes.unwrap_or(1), Duration::LONGEST);
     let written = case.root.get("workload")?;
@@ -165,7 +165,7 @@ fn workload(case: &Case<'_>) -> Option<Workload> {
 }
 
 /// A misspelt provider would never fail.
-fn refuse_slips(team: &Team, providers: &Providers, case: &mut Case<'_>) {
+fn refuse_slips(team: &Team, providers: &Providers, case: &mut TeamDraft<'_>) {
     let known = team.providers();
     if providers.provider.iter().any(|name| name.trim().is_empty()) {
         let title = "a name in `provider` is empty";
@@ -183,7 +183,7 @@ fn refuse_slips(team: &Team, providers: &Providers, case: &mut Case<'_>) {
     }
 }
 
-fn refuse_strangers(team: &Team, providers: &Providers, case: &mut Case<'_>) {
+fn refuse_strangers(team: &Team, providers: &Providers, case: &mut TeamDraft<'_>) {
     let known = team.providers();
     let label = match known[..] {
         [] => "name the provider of each agent, as in provider=a,a,b".to_owned(),
@@ -219,7 +219,7 @@ fn refuse_strangers(team: &Team, providers: &Providers, case: &mut Case<'_>) {
     }
 }
 
-fn refuse_other_loads(providers: &Providers, case: &mut Case<'_>) {
+fn refuse_other_loads(providers: &Providers, case: &mut TeamDraft<'_>) {
     if let Some(path) = timed_load(case).or(case.seats.is_cascade.then_some(super::panel::PANEL)) {
         let title = "a provider cannot delay calls whose times this setting fixes";
         case.refuse(path, title, "remove this, or the rate limit, the outage and the backoff");

@@ -8,7 +8,7 @@ use sim_core::settings::{Settings, Value};
 use sim_core::simulation::Entry;
 use sim_core::time::Duration;
 
-use super::{Case, TEAM, is_open};
+use super::{TEAM, TeamDraft, is_open};
 use crate::base::diagnostic::clean;
 use crate::base::document::{at_mut, items, text_of};
 use crate::base::key;
@@ -18,7 +18,7 @@ use crate::base::values::settings_at;
 /// The most agents that are named as the holders of one role.
 const NAMED: usize = 8;
 
-pub(super) fn assign_roles(case: &mut Case<'_>) {
+pub(super) fn assign_roles(case: &mut TeamDraft<'_>) {
     let entry = case.entry;
     let is_use_case = case.is_use_case;
     if entry.problem == "decision" {
@@ -45,7 +45,7 @@ pub(super) fn assign_roles(case: &mut Case<'_>) {
     }
 }
 
-fn named(case: &Case<'_>, nodes: impl Iterator<Item = u32>) -> String {
+fn named(case: &TeamDraft<'_>, nodes: impl Iterator<Item = u32>) -> String {
     let mut names: Vec<String> = nodes.map(|node| case.names.of_node(NodeId(node))).collect();
     if names.len() > NAMED {
         let others = names.split_off(NAMED - 1).len();
@@ -69,7 +69,7 @@ pub(crate) const KEPT_BALLOTS: &str =
     "a liar casts its written opinion; with strategy=equivocate it does not";
 
 /// A liar whose attack spares its own ballot must not be mistaken for one that does its worst.
-fn name_kept_ballots(case: &mut Case<'_>) {
+fn name_kept_ballots(case: &mut TeamDraft<'_>) {
     let spares_ballot = |fault: &Settings| {
         // A strategy on a fault overrides all of `[adversary]`.
         let attack = case.root.get("adversary").filter(|_| fault.get("strategy").is_none());
@@ -82,7 +82,7 @@ fn name_kept_ballots(case: &mut Case<'_>) {
 }
 
 /// Lets a veto count under any rule.
-pub(super) fn heed_vetoes(case: &mut Case<'_>) {
+pub(super) fn heed_vetoes(case: &mut TeamDraft<'_>) {
     let has_veto = case.root.at(key::VOTERS_VETO.path).is_some_and(|it| !items(it).is_empty());
     if let Some(rule) = at_mut(case.root, key::RULE.path).filter(|_| has_veto)
         && let Some(text) = text_of(rule).filter(|text| !text.contains("veto("))
@@ -92,7 +92,7 @@ pub(super) fn heed_vetoes(case: &mut Case<'_>) {
 }
 
 /// `all` and `last` among the holders of a veto.
-fn resolve_vetoes(case: &mut Case<'_>, nodes: u32) {
+fn resolve_vetoes(case: &mut TeamDraft<'_>, nodes: u32) {
     const PATH: &str = key::VOTERS_VETO.path;
     let Some(veto) = at_mut(case.root, PATH) else { return };
     let first = match items(veto) {
@@ -107,7 +107,7 @@ fn resolve_vetoes(case: &mut Case<'_>, nodes: u32) {
 }
 
 /// `first half` and `second half` in a quorum.
-fn resolve_halves(case: &mut Case<'_>, nodes: u32) {
+fn resolve_halves(case: &mut TeamDraft<'_>, nodes: u32) {
     const PATH: &str = key::QUORUM.path;
     let middle = nodes.div_ceil(2);
     for (half, members) in [("first half", 0..middle), ("second half", middle..nodes)] {
@@ -128,7 +128,7 @@ fn resolve_halves(case: &mut Case<'_>, nodes: u32) {
 }
 
 /// The first facilitator, and the agents that judge by each criterion.
-fn name_experts(case: &mut Case<'_>, nodes: u32) {
+fn name_experts(case: &mut TeamDraft<'_>, nodes: u32) {
     case.remark("protocol.facilitator", format!("{} facilitates first", named(case, 0..1)));
 
     let criteria = case.root.at("protocol.criteria").map(items).unwrap_or_default().to_vec();
@@ -144,7 +144,7 @@ fn name_experts(case: &mut Case<'_>, nodes: u32) {
 }
 
 /// The rights of an agent decide which attacks it can make.
-fn name_administrators(case: &mut Case<'_>, agents: u32) {
+fn name_administrators(case: &mut TeamDraft<'_>, agents: u32) {
     let mut parts = Vec::new();
     for (role, word) in
         [(Role::Admin, "administrator"), (Role::Operator, "operator"), (Role::Guest, "guest")]
@@ -174,7 +174,7 @@ pub(crate) fn attacker(root: &Settings, agents: u32) -> String {
 }
 
 /// Only the broker can forge messages in transit, and only the keeper can cut the log.
-fn choose_attack(case: &mut Case<'_>, entry: &Entry, nodes: u32) {
+fn choose_attack(case: &mut TeamDraft<'_>, entry: &Entry, nodes: u32) {
     let Some(target) = liars(case.root).find_map(|fault| fault.get("target")) else { return };
     let first = text_of(items(target).first().unwrap_or(target)).unwrap_or_default();
     let node =
@@ -209,7 +209,7 @@ fn choose_attack(case: &mut Case<'_>, entry: &Entry, nodes: u32) {
 }
 
 /// The attacker steals the key of another agent, and keeps using it for longer than it is valid.
-fn plan_theft(case: &mut Case<'_>, thief: u32) {
+fn plan_theft(case: &mut TeamDraft<'_>, thief: u32) {
     /// The default number of attempts then covers four times the validity.
     const ATTEMPTS_WHILE_VALID: u64 = 50;
 

@@ -7,13 +7,13 @@ use sim_core::time::Duration;
 
 use super::calls::slowest_call;
 use super::panel::{CASCADE, PANEL, RULE};
-use super::{Case, Team};
+use super::{Team, TeamDraft};
 use crate::base::document::{items, take_at, text_of};
 use crate::base::key;
 use crate::base::numbers::{spoken, times};
 
 /// Writes a panel or a cascade of agents without recorded answers as the groups that it asks.
-pub(super) fn from_panel(case: &mut Case<'_>) {
+pub(super) fn from_panel(case: &mut TeamDraft<'_>) {
     if case.has("workload.answers") || case.has(key::ASK.path) {
         return;
     }
@@ -33,7 +33,7 @@ pub(super) fn from_panel(case: &mut Case<'_>) {
     }
 }
 
-pub(super) fn describe(team: &Team, case: &mut Case<'_>) {
+pub(super) fn describe(team: &Team, case: &mut TeamDraft<'_>) {
     let turns = case.root.at(key::ASK.path).map(items).unwrap_or_default().to_vec();
     if !turns.iter().any(|turn| matches!(turn.value, Value::List(_))) {
         return;

@@ -9,7 +9,7 @@ use sim_core::trace::{Step, StepKind};
 
 use super::explanation::{self, Explanation, Record};
 use crate::search::policy::Policy;
-use crate::search::task::{Counterexample, Found};
+use crate::search::task::{Counterexample, SearchResult};
 use crate::team::names::Names;
 use crate::tell::story::Teller;
 
@@ -70,7 +70,7 @@ impl Default for Style<'_> {
 }
 
 /// What went wrong, if anything did.
-pub fn message(found: &Found, style: &Style<'_>) -> Option<String> {
+pub fn message(found: &SearchResult, style: &Style<'_>) -> Option<String> {
     let mut parts = Vec::new();
     parts.extend(found.counterexample.as_ref().map(|case| counterexample(case, style)));
     parts.extend(

@@ -8,7 +8,7 @@ use std::time::Duration;
 use std::{env, fmt, thread};
 
 use scenarios::failure::{self, Style};
-use scenarios::task::{self, Found, Task, summary};
+use scenarios::task::{self, SearchResult, Task, summary};
 use sim_core::protocol::Protocol;
 use sim_core::simulation::Entry;
 use sim_core::trial::SEED_VARIABLE;
@@ -221,7 +221,11 @@ pub(crate) fn in_own_thread(
 }
 
 /// The result of a search.
-pub(crate) fn conclude(found: &Found, style: Style<'_>, test: &str) -> Result<Passed, String> {
+pub(crate) fn conclude(
+    found: &SearchResult,
+    style: Style<'_>,
+    test: &str,
+) -> Result<Passed, String> {
     let next = |_: &Path| {
         format!(
             "repeat  {RUNS_VARIABLE}=0 cargo test -- --exact {test}\n\
@@ -233,7 +237,7 @@ pub(crate) fn conclude(found: &Found, style: Style<'_>, test: &str) -> Result<Pa
     style.is_whole = env::var_os(EVENTS_VARIABLE).is_some();
     style.whole = format!("{EVENTS_VARIABLE}=all");
 
-    let Found { runs, undecided, replayed, .. } = *found;
+    let SearchResult { runs, undecided, replayed, .. } = *found;
     if let Some(text) = failure::message(found, &style) {
         found.notes.iter().for_each(|note| println!("{note}"));
         return Err(text);

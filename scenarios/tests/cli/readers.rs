@@ -2,7 +2,7 @@
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
-use scenarios::catalog::Found;
+use scenarios::catalog::ScenarioFile;
 use scenarios::sources::Sources;
 use serde_json::Value as Json;
 use sim_core::time::{Duration, DurationRange};
@@ -14,7 +14,8 @@ fn network(file: &str) -> Option<Json> {
     let mut sources = Sources::default();
     let source = sources.add("s.toml", "[network]\nlatency = { file = 'f', is = 'one-way' }");
     let mut root = sources.parse(source).expect("TOML");
-    let found = Found { shown: "f".into(), stem: "f".into(), text: file.into(), folder: None };
+    let found =
+        ScenarioFile { shown: "f".into(), stem: "f".into(), text: file.into(), folder: None };
     scenarios::data::read_in(&mut root, None, &mut |_, _| Ok(found.clone()), &mut sources).ok()?;
     root.get("network")?.read().ok()
 }

@@ -33,7 +33,7 @@ impl Promise {
 }
 
 /// An operation that has found something.
-struct Found<'a> {
+struct Reading<'a> {
     by: &'a Operation,
     end: Time,
     values: Vec<i64>,
@@ -54,14 +54,14 @@ fn acknowledged(write: &Operation) -> Option<Time> {
 }
 
 /// The reads and dequeues that have succeeded, in the order of their ends.
-fn findings(operations: &[Operation]) -> Vec<Found<'_>> {
+fn findings(operations: &[Operation]) -> Vec<Reading<'_>> {
     let mut all = Vec::new();
     for by in operations {
         if let (Request::ReadAll | Request::Dequeue, Some((end, Answer::Ok(value)))) =
             (&by.request, &by.end)
         {
             let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
-            all.push(Found {
+            all.push(Reading {
                 by,
                 end: *end,
                 values: items.iter().filter_map(Json::as_i64).collect(),
@@ -73,8 +73,8 @@ fn findings(operations: &[Operation]) -> Vec<Found<'_>> {
 }
 
 /// Each value that is found must come from a write that may have taken effect by then.
-fn check_origins(writes: &BTreeMap<i64, &Operation>, all: &[Found<'_>]) -> Result<(), Anomaly> {
-    for Found { by, end, values } in all {
+fn check_origins(writes: &BTreeMap<i64, &Operation>, all: &[Reading<'_>]) -> Result<(), Anomaly> {
+    for Reading { by, end, values } in all {
         for value in values {
             match writes.get(value) {
                 Some(write) if matches!(write.end, Some((_, Answer::Fail(_)))) => {
@@ -138,7 +138,7 @@ pub(super) fn check_queue(operations: &[Operation], promise: Promise) -> Result<
     let mut first_deliveries = BTreeMap::new();
     // After each first delivery: its end, and the enqueue and the dequeue of the newest value so far.
     let mut newest: Vec<(Time, [&Operation; 2])> = Vec::new();
-    for Found { by, end, values } in &dequeues {
+    for Reading { by, end, values } in &dequeues {
         let [value] = values[..] else { continue };
         if let Some(first) = first_deliveries.get(&value) {
             if promise.is_once {

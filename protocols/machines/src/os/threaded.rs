@@ -12,7 +12,7 @@ use tokio::sync::mpsc::{self, UnboundedReceiver, UnboundedSender};
 use super::threads::Thread;
 use super::tree::Tree;
 use crate::machine::Machine;
-use crate::runtime::{Input, Job, Runtime};
+use crate::runtime::{Input, Runtime, Starter};
 
 /// The stack of a main thread on Linux.
 const STACK_BYTES: usize = 8 << 20;
@@ -28,7 +28,7 @@ struct Threaded {
     /// The kernel's view of the process. It calls wakers, which write to descriptors and wake futexes.
     kernel: Thread,
     /// `None` until the first job starts the main thread, and after a crash.
-    jobs: Option<UnboundedSender<Job>>,
+    jobs: Option<UnboundedSender<Starter>>,
 }
 
 pub(crate) fn boot(machine: &Machine, seed: u64) -> Box<dyn Runtime> {
@@ -47,7 +47,7 @@ pub(crate) fn boot(machine: &Machine, seed: u64) -> Box<dyn Runtime> {
 }
 
 impl Threaded {
-    fn start(&self) -> UnboundedSender<Job> {
+    fn start(&self) -> UnboundedSender<Starter> {
         let machine = &self.tree.machine;
         let workers = machine
             .system()
@@ -81,7 +81,7 @@ fn with_workers(count: usize) -> Builder {
     builder
 }
 
-fn main(mut builder: Builder, has_workers: bool, mut jobs: UnboundedReceiver<Job>) {
+fn main(mut builder: Builder, has_workers: bool, mut jobs: UnboundedReceiver<Starter>) {
     let serve = async move {
         let mut client = None;
         while let Some(job) = jobs.recv().await {
@@ -107,7 +107,7 @@ impl Runtime for Threaded {
         match input {
             Input::Event(event) => enter(&self.kernel, event),
             Input::Line(_) | Input::Halt(_) => unreachable!("only programs get these"),
-            Input::Job(job) => {
+            Input::Starter(job) => {
                 let jobs = self.jobs.take().unwrap_or_else(|| self.start());
                 // The main thread is gone only if it has failed the run.
                 enter(&self.kernel, || _ = jobs.send(job));

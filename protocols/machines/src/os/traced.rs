@@ -211,7 +211,7 @@ impl Runtime for Executed {
                 Thread::of_kernel(&self.tree).halt(Cause::Unsupported, sentence);
                 return None;
             }
-            Input::Job(_) => unreachable!("only closures have tasks"),
+            Input::Starter(_) => unreachable!("only closures have tasks"),
         }
 
         // The verdict stands, and the clients would keep the other programs busy until the liveness timeout.

@@ -31,7 +31,7 @@ impl Hosted {
                 machine.lock().outputs.push(Output::Ended(result));
             });
         };
-        self.step(ctx, Input::Job(Box::new(start)));
+        self.step(ctx, Input::Starter(Box::new(start)));
     }
 
     pub(super) fn end_operation(
@@ -75,7 +75,7 @@ impl Hosted {
                     machine.lock().outputs.push(Output::ReadBack(node, result));
                 });
             };
-            self.step(ctx, Input::Job(Box::new(start)));
+            self.step(ctx, Input::Starter(Box::new(start)));
         }
     }
 }

@@ -99,7 +99,7 @@ impl Hosted {
                         }
                     });
                 };
-                self.step(ctx, Input::Job(Box::new(start)));
+                self.step(ctx, Input::Starter(Box::new(start)));
             }
             _ if program.is_some() => self.step(ctx, Input::Event(&mut || {})),
             // A closure of a client begins with its first operation.

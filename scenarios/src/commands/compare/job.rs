@@ -21,7 +21,7 @@ mod page;
 
 use serde_json::json;
 
-use self::cases::{Case, Condition};
+use self::cases::{Condition, ConditionCase};
 use self::coordinators::Coordinator;
 use self::grid::Grid;
 use self::lineup::{Lineup, OF_COUNTING};
@@ -46,20 +46,20 @@ use crate::study::{Group, Sought, Study};
 
 /// In the order of [`JOBS`].
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Job {
+pub(super) enum TeamJob {
     Decision,
     SharedState,
 }
 
 /// The job that a comparison is about, if it names one and no sides.
-pub(super) fn asked(args: &CompareArgs) -> Option<Job> {
+pub(super) fn asked(args: &CompareArgs) -> Option<TeamJob> {
     let [name] = &args.sides[..] else { return None };
     let has_sides =
         args.by.is_some() || args.faults.is_some() || std::path::Path::new(name).exists();
     match JOBS.iter().position(|(job, _)| job == name).filter(|_| !has_sides)? {
-        0 => Some(Job::Decision),
+        0 => Some(TeamJob::Decision),
         // That is also a scenario, whose points an axis makes sides.
-        _ => args.over.is_empty().then_some(Job::SharedState),
+        _ => args.over.is_empty().then_some(TeamJob::SharedState),
     }
 }
 
@@ -70,11 +70,11 @@ struct Question {
     frontier: Option<search::Frontier>,
     coordinators: Vec<Coordinator>,
     /// Of each coordinator under each condition.
-    cases: Vec<Vec<Case>>,
+    cases: Vec<Vec<ConditionCase>>,
 }
 
 impl Question {
-    fn of(job: Job, args: &CompareArgs) -> Result<Self, Error> {
+    fn of(job: TeamJob, args: &CompareArgs) -> Result<Self, Error> {
         let laid = args.laid.edits();
         let written =
             Written::read(&format!("{}{}", mechanism::PREFIX, JOBS[job as usize].1), &laid)?;
@@ -103,7 +103,7 @@ pub(crate) fn scenario(args: &CompareArgs) -> Result<Option<String>, Error> {
 }
 
 pub(super) fn compare(
-    job: Job,
+    job: TeamJob,
     args: &CompareArgs,
     format: Format,
     terminal: &mut Terminal,
@@ -175,7 +175,7 @@ pub(super) fn compare(
 
 /// A group for each coordinator under each condition, with a scenario for each of its cases.
 fn study(
-    (lineup, coordinators, cases): (&Lineup, &[Coordinator], &[Vec<Case>]),
+    (lineup, coordinators, cases): (&Lineup, &[Coordinator], &[Vec<ConditionCase>]),
     args: &CompareArgs,
     written: &Written,
 ) -> Result<Study, Error> {
@@ -206,7 +206,7 @@ fn study(
 fn scenario_of(
     lineup: &Lineup,
     coordinator: &Coordinator,
-    (condition, case): (Condition, &Case),
+    (condition, case): (Condition, &ConditionCase),
 ) -> Result<Scenario, Error> {
     let mut edits = lineup.edits.clone();
     for (path, value) in coordinator.settings.iter().chain(&case.settings) {
@@ -244,10 +244,11 @@ fn load(mechanism: &str, edits: &Edits) -> Result<Scenario, Error> {
 }
 
 /// What only a comparison of named sides can do.
-fn refuse_other_requests(job: Job, args: &CompareArgs, written: &Written) -> Result<(), Error> {
+fn refuse_other_requests(job: TeamJob, args: &CompareArgs, written: &Written) -> Result<(), Error> {
     let times = ["horizon", key::UNTIL.path, key::STEP.path];
     let is_shared = |key: &&str| {
-        *key == "nodes" || job == Job::Decision && (*key == "deadline" || OF_COUNTING.contains(key))
+        *key == "nodes"
+            || job == TeamJob::Decision && (*key == "deadline" || OF_COUNTING.contains(key))
     };
     let requests = [
         (

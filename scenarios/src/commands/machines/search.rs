@@ -24,10 +24,10 @@ use crate::load::case::{self, KEPT};
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 use crate::output::screen::typed;
-use crate::output::suite::{Case, Suite};
+use crate::output::suite::{Suite, SuiteCase};
 use crate::runs::plan::Plan;
 use crate::search::policy::Policy;
-use crate::search::task::{Client, Counterexample, Found, Task, summary, words};
+use crate::search::task::{Client, Counterexample, SearchResult, Task, summary, words};
 use crate::search::{Budget, Display, Finding, Watch};
 use crate::tell::failure::{self, Style};
 
@@ -266,7 +266,7 @@ fn search_and_tell(
     Ok(searched)
 }
 
-fn suite(scenario: &Scenario, task: &Task, found: &Found) -> Suite {
+fn suite(scenario: &Scenario, task: &Task, found: &SearchResult) -> Suite {
     Suite {
         name: scenario.name.clone(),
         shown: scenario.shown.clone(),
@@ -282,9 +282,18 @@ fn suite(scenario: &Scenario, task: &Task, found: &Found) -> Suite {
     }
 }
 
-fn case(claim: &str, answer: Answer, found: String) -> Case {
+fn case(claim: &str, answer: Answer, found: String) -> SuiteCase {
     let (claim, point) = (claim.to_owned(), (0, "search".to_owned()));
-    Case { claim, point, answer, found, place: None, seeds: Vec::new(), witness: None, repro: None }
+    SuiteCase {
+        claim,
+        point,
+        answer,
+        found,
+        place: None,
+        seeds: Vec::new(),
+        witness: None,
+        repro: None,
+    }
 }
 
 /// The command that shows the run of a kept case as this test has made it.
@@ -310,7 +319,7 @@ fn trace_command(file: &Path, seed: u64, edits: &Edits) -> String {
 fn tell_failure(
     searched: &mut Searched,
     scenario: &Scenario,
-    found: Found,
+    found: SearchResult,
     (options, watch): (&Options<'_>, &Watch<'_>),
     early: Option<&Path>,
 ) {
@@ -382,8 +391,8 @@ fn tell_failure(
     searched.failure = found.counterexample.zip(claimed.and_then(Result::ok));
 }
 
-fn tell_pass(searched: &mut Searched, scenario: &Scenario, found: &Found) {
-    let Found { runs, undecided, replayed, simulated, ref evidence, .. } = *found;
+fn tell_pass(searched: &mut Searched, scenario: &Scenario, found: &SearchResult) {
+    let SearchResult { runs, undecided, replayed, simulated, ref evidence, .. } = *found;
     let (suite, mut checked) = (&mut searched.suite, Vec::new());
     for (name, _) in evidence.goals.iter().filter(|(_, goal)| goal.is_reached) {
         suite.cases.push(case(name, Answer::Holds, format!("no violation in {runs} runs")));

@@ -17,7 +17,7 @@ const AT: &str = ", at ";
 
 /// One point of a layout's scenario.
 #[derive(Clone)]
-pub(super) struct Case {
+pub(super) struct LayoutCase {
     /// The columns that it belongs to: a zone may be a single node. Without any, it measures the latency.
     pub(super) failures: Vec<Failure>,
     /// The target and the roles, in words.
@@ -31,7 +31,7 @@ pub(super) struct Case {
     settings: Json,
 }
 
-impl Case {
+impl LayoutCase {
     fn with(&self, roles: &Roles) -> Self {
         let label = [std::slice::from_ref(&self.label), &roles.words].concat().join(", ");
         let mut case = Self { label, leader: roles.leader(), ..self.clone() };
@@ -66,7 +66,7 @@ pub(super) fn home(region: &Region) -> Option<(NodeId, &str)> {
 }
 
 /// The cases that measure the latency beside each leader that has clients.
-fn without_failure(open: &Open<'_>, written: &Written) -> Vec<Case> {
+fn without_failure(open: &Open<'_>, written: &Written) -> Vec<LayoutCase> {
     let (deployment, mut cases) = (&open.point.derived.deployment, Vec::new());
     for roles in open.without_failure() {
         let leader = roles.leader();
@@ -79,8 +79,14 @@ fn without_failure(open: &Open<'_>, written: &Written) -> Vec<Case> {
             }
             _ => ("clients as placed".to_owned(), json!({})),
         };
-        let case =
-            Case { failures: Vec::new(), label, hit: Vec::new(), leader, counts: true, settings };
+        let case = LayoutCase {
+            failures: Vec::new(),
+            label,
+            hit: Vec::new(),
+            leader,
+            counts: true,
+            settings,
+        };
         cases.push(case.with(&roles));
     }
     cases
@@ -92,7 +98,7 @@ pub(super) fn of(
     healthy: &Point,
     written: &Written,
     shard: Option<&Shard>,
-) -> Vec<Case> {
+) -> Vec<LayoutCase> {
     let is_leader_fixed = written.has(key::FIRST_LEADER.path);
     let open =
         Open { point: healthy, is_leader_fixed, shard, limits_outage: request.rto.is_some() };
@@ -110,7 +116,7 @@ pub(super) fn of(
 
 /// Ends the load once a failover is due. The derived times are for protocols that elect their first leader and may need
 /// several attempts, and would be minutes under a controller. A write that still waits then goes on measuring the outage.
-fn with_times(cases: Vec<Case>, request: &Request, healthy: &Point) -> Vec<Case> {
+fn with_times(cases: Vec<LayoutCase>, request: &Request, healthy: &Point) -> Vec<LayoutCase> {
     /// Faults take turns among so many parts of a heartbeat, since all cases have the same seeds and so the same phases.
     const PHASES: u64 = 4;
     const START_UP: Duration = Duration::from_secs(2);
@@ -187,9 +193,9 @@ fn parts(level: Level, deployment: &Deployment) -> Vec<(String, Json, Vec<NodeId
     parts
 }
 
-fn targets(request: &Request, healthy: &Point, written: &Written) -> Vec<Case> {
+fn targets(request: &Request, healthy: &Point, written: &Written) -> Vec<LayoutCase> {
     let deployment = &healthy.derived.deployment;
-    let mut all: Vec<Case> = Vec::new();
+    let mut all: Vec<LayoutCase> = Vec::new();
     for &failure in &request.failures {
         let Some(level) = failure.level(deployment) else { continue };
         for (label, target, hit) in parts(level, deployment) {
@@ -213,7 +219,14 @@ fn targets(request: &Request, healthy: &Point, written: &Written) -> Vec<Case> {
                 None => {
                     let failures = vec![failure];
                     let counts = request.names_failures || hit.len() < deployment.size() as usize;
-                    all.push(Case { failures, label, hit, leader: NodeId(0), counts, settings });
+                    all.push(LayoutCase {
+                        failures,
+                        label,
+                        hit,
+                        leader: NodeId(0),
+                        counts,
+                        settings,
+                    });
                 }
             }
         }

@@ -3,7 +3,7 @@
 use records::outage::UNAVAILABLE;
 use sim_core::outcome::{Measure, Outcome};
 
-use super::cases::Case;
+use super::cases::LayoutCase;
 use super::grid::{Cell, Loss, Outage};
 use crate::base::key;
 use crate::base::numbers::spoken;
@@ -227,7 +227,7 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
     }
 }
 
-fn of_loss(loss: Loss, (case, result): (&Case, &PointResult<'_>)) -> Option<Cause> {
+fn of_loss(loss: Loss, (case, result): (&LayoutCase, &PointResult<'_>)) -> Option<Cause> {
     let point = result.point;
     let resolved = point.resolved();
     let cause = match loss {

@@ -3,7 +3,7 @@
 use records::outage::{CLIENT_OUTAGE, UNAVAILABLE};
 use sim_core::outcome::Metrics;
 
-use super::cases::Case;
+use super::cases::LayoutCase;
 use super::cause::{self, Cause};
 use super::request::{Failure, Request};
 use super::system::Design;
@@ -28,7 +28,7 @@ use crate::systems::difference::Doubt;
 pub(super) fn study(request: &Request, designs: &[Design], plan: Plan) -> Study {
     let mut groups = Vec::new();
     for (design, range) in designs.iter().zip(&plan.ranges) {
-        let points = |is_among: &dyn Fn(&Case) -> bool| {
+        let points = |is_among: &dyn Fn(&LayoutCase) -> bool| {
             let cases = design.cases.iter().zip(range.clone());
             cases.filter(|(case, _)| is_among(case)).map(|(_, at)| at).collect()
         };
@@ -73,13 +73,13 @@ pub(super) struct Cell<'a> {
     /// Those by which its recovery can take longer.
     pub(super) longer_outage: Option<Doubt>,
     /// The case with that outage, and its seed.
-    pub(super) case: &'a Case,
+    pub(super) case: &'a LayoutCase,
     pub(super) result: &'a PointResult<'a>,
     pub(super) seed: u64,
     /// Its independent runs. The seeds that all cases share count once.
     pub(super) trials: u64,
     /// The case with that loss, and its runs.
-    pub(super) lossy: (&'a Case, &'a PointResult<'a>),
+    pub(super) lossy: (&'a LayoutCase, &'a PointResult<'a>),
     /// How the clients fared that a cut left without a quorum, if that was worse.
     pub(super) cut_off: Option<CutOff>,
     /// Its limits on the outage and on the loss.
@@ -114,7 +114,7 @@ pub(super) struct Grid<'a> {
 }
 
 /// Why a case never recovers.
-pub(super) fn shortfall(lost: LostQuorum, case: &Case, point: &Point) -> String {
+pub(super) fn shortfall(lost: LostQuorum, case: &LayoutCase, point: &Point) -> String {
     let ([left, size], voters) = (lost.nodes.map(u64::from), point.voters());
     let quorum = point.get(key::VOTER_QUORUM).unwrap_or(0).max(voters.len() as u64 / 2 + 1);
     let needed = point.get(key::MIN_IN_SYNC).unwrap_or(0);
@@ -155,7 +155,7 @@ impl<'a> Cell<'a> {
         group: &'a GroupResult<'a>,
         (request, failure): (&Request, Failure),
         shared: u64,
-        case_of: &dyn Fn(&PointResult<'_>) -> &'a Case,
+        case_of: &dyn Fn(&PointResult<'_>) -> &'a LayoutCase,
     ) -> Option<Self> {
         let mut longest = group.points.first()?;
         let (mut loss, mut lossy) = (Loss::None, longest);

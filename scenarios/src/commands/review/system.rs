@@ -5,7 +5,7 @@ use sim_core::id::NodeId;
 use sim_core::settings::Origin;
 
 use super::ReviewArgs;
-use super::cases::{self, Case};
+use super::cases::{self, LayoutCase};
 use super::layout::{Layout, REGIONS};
 use super::request::{EXAMPLE, Request, phrase};
 use crate::base::edit::{Edit, Edits};
@@ -61,7 +61,7 @@ pub(super) struct Design {
     pub(super) layout: Layout,
     pub(super) edits: Edits,
     /// In the order of the points.
-    pub(super) cases: Vec<Case>,
+    pub(super) cases: Vec<LayoutCase>,
     /// The defaults of a review that the user left as they are, in words.
     pub(super) assumed: Vec<String>,
     /// Whether its clients also read, so that its latency is not that of a write.
@@ -70,7 +70,7 @@ pub(super) struct Design {
 }
 
 /// The limits as entries of `[[expect]]`.
-fn expectations(request: &Request, cases: &[Case]) -> Vec<Json> {
+fn expectations(request: &Request, cases: &[LayoutCase]) -> Vec<Json> {
     const NAMES: [&str; 2] = ["rto", "rpo"];
     let (mut all, limits) = (Vec::new(), [request.rto, request.rpo]);
     for (name, limit) in NAMES.into_iter().zip(limits) {
@@ -335,7 +335,7 @@ impl<'a> System<'a> {
         }
         design.cases = cases::of(request, point, &self.written, design.shard.as_ref());
         design.cases.retain(|case| case.counts || !request.is_for_test);
-        design.edits.add(key::POINT.path, &design.cases.iter().map(Case::point).collect());
+        design.edits.add(key::POINT.path, &design.cases.iter().map(LayoutCase::point).collect());
 
         let expected = expectations(request, &design.cases);
         if !expected.is_empty() {

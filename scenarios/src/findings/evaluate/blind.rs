@@ -8,7 +8,7 @@ use sim_core::rng::Ratio;
 
 use super::unjudged::cut_short;
 use super::watch::{FIRST_LEADER, LAST_ANSWER, Watch, Watched};
-use super::{Answer, Found, has_idle_faults};
+use super::{Answer, ClaimResult, has_idle_faults};
 use crate::base::key;
 use crate::base::numbers::spoken;
 use crate::findings::loss::misled_millis;
@@ -18,11 +18,11 @@ use crate::load::point::Point;
 
 /// Takes back what the runs `found`, if they meet a limit only for lack of evidence.
 pub(super) fn corrected(
-    found: Found,
+    found: ClaimResult,
     claim: &Claim,
     point: &Point,
     aggregate: &Aggregate,
-) -> Found {
+) -> ClaimResult {
     let Claim::Metric { metric, stat, min, max } = *claim else { return found };
     if matches!(found.answer, Answer::Broken(_)) || min.or(max).is_none() {
         return found;
@@ -79,7 +79,9 @@ pub(super) fn corrected(
     };
 
     match reason {
-        Some(reason) => Found { answer: Answer::Open, note: format!(", but {reason}"), ..found },
+        Some(reason) => {
+            ClaimResult { answer: Answer::Open, note: format!(", but {reason}"), ..found }
+        }
         None => with_later_failover(found, (metric.name, max), aggregate),
     }
 }
@@ -239,10 +241,10 @@ fn unsent_requests(
 
 /// `failover` is the first one of a run. If a later one exceeds its limit, the reader must not take it for the worst.
 fn with_later_failover(
-    found: Found,
+    found: ClaimResult,
     (metric, max): (&str, Option<f64>),
     aggregate: &Aggregate,
-) -> Found {
+) -> ClaimResult {
     let [first, longest] = ["failover_ms", "failover_max_ms"];
     let worst = |metric: &str| largest(aggregate, metric);
     if metric != first || max.is_none_or(|limit| worst(longest) <= limit.max(worst(first))) {
@@ -252,7 +254,7 @@ fn with_later_failover(
         " for the first failover; a later one took {}, which `failover_max` limits",
         spoken(worst(longest))
     );
-    Found { note, ..found }
+    ClaimResult { note, ..found }
 }
 
 /// That the runs are too short to draw a measured delay which would use up the `room` below a limit on the worst one.

@@ -4,7 +4,7 @@
 
 use records::aggregate::Aggregate;
 
-use super::{Answer, Found};
+use super::{Answer, ClaimResult};
 use crate::base::diagnostic::clean;
 use crate::load::expect::Claim;
 use crate::load::point::Point;
@@ -14,11 +14,11 @@ const MOST_NAMED: usize = 5;
 
 /// Takes back that the runs are sound, if none of them has reached some goal.
 pub(super) fn corrected(
-    found: Found,
+    found: ClaimResult,
     claim: &Claim,
     point: &Point,
     aggregate: &Aggregate,
-) -> Found {
+) -> ClaimResult {
     if !claim.is_of_pass() || found.answer != Answer::Holds || point.simulation.programs().is_none()
     {
         return found;
@@ -39,5 +39,5 @@ pub(super) fn corrected(
         return found;
     }
     let names = missed.join(", ");
-    Found::new(Answer::Open, format!("no run satisfied {names}; `test` draws more faults"))
+    ClaimResult::new(Answer::Open, format!("no run satisfied {names}; `test` draws more faults"))
 }

@@ -7,12 +7,16 @@ use reports::stats::{
 };
 
 use super::enough::of_quantile;
-use super::{Answer, Found, NEVER, answer_of, number, worst};
+use super::{Answer, ClaimResult, NEVER, answer_of, number, worst};
 use crate::base::numbers::in_runs;
 use crate::load::expect::Stat;
 
 /// Adds how many seeds would decide a rate whose interval straddles a limit.
-pub(super) fn rate_would_tell(found: Found, rate: Proportion, limits: [Option<f64>; 2]) -> Found {
+pub(super) fn rate_would_tell(
+    found: ClaimResult,
+    rate: Proportion,
+    limits: [Option<f64>; 2],
+) -> ClaimResult {
     match (found.answer, rate.share(), rate.interval()) {
         (Answer::Open, Some(share), Some(interval)) => {
             would_tell(found, share, interval, limits, rate.total)
@@ -24,12 +28,12 @@ pub(super) fn rate_would_tell(found: Found, rate: Proportion, limits: [Option<f6
 /// Adds about how many seeds would decide an interval of `runs` runs that straddles a limit: its width falls
 /// with the square root of their number.
 fn would_tell(
-    found: Found,
+    found: ClaimResult,
     value: f64,
     interval: Interval,
     limits: [Option<f64>; 2],
     runs: u64,
-) -> Found {
+) -> ClaimResult {
     let (Some(lo), Some(hi)) = (interval.lo, interval.hi) else {
         return found.with_note(": needs more seeds");
     };
@@ -75,7 +79,11 @@ pub(super) fn within(interval: Interval, min: Option<f64>, max: Option<f64>) -> 
 }
 
 /// The miss of an upper limit on a time that ends only with a recovery, if the statistic is of a run that has none.
-pub(super) fn without_recovery(name: &str, aggregate: &Aggregate, stat: Stat) -> Option<Found> {
+pub(super) fn without_recovery(
+    name: &str,
+    aggregate: &Aggregate,
+    stat: Stat,
+) -> Option<ClaimResult> {
     if !outage::is_part(name) && !ENDED_BY_RECOVERY.contains(&name) {
         return None;
     }
@@ -92,7 +100,7 @@ pub(super) fn without_recovery(name: &str, aggregate: &Aggregate, stat: Stat) ->
         Stat::Min => aggregate.runs - 1,
     };
     (endless > tolerated).then(|| {
-        Found::new(Answer::Broken(12), format!("{NEVER}{}", in_runs(endless, aggregate.runs)))
+        ClaimResult::new(Answer::Broken(12), format!("{NEVER}{}", in_runs(endless, aggregate.runs)))
     })
 }
 
@@ -106,11 +114,11 @@ pub(super) fn metric(
     aggregate: &Aggregate,
     stat: Stat,
     [min, max]: [Option<f64>; 2],
-) -> Found {
+) -> ClaimResult {
     let observations = aggregate.samples.get(name).map_or(&[][..], Vec::as_slice);
     let runs = aggregate.runs;
     if observations.is_empty() {
-        return Found::new(Answer::Open, format!("none of {runs} runs has a value"));
+        return ClaimResult::new(Answer::Open, format!("none of {runs} runs has a value"));
     }
     let sample = CensoredSample::new(observations.iter().copied());
     let (ended, watched) = (sample.ended(), sample.watched());
@@ -120,8 +128,8 @@ pub(super) fn metric(
     let estimated = |value: Option<f64>, interval| {
         let answer = within(interval, min, max);
         let found = match value {
-            Some(value) => Found::of_value(answer, value),
-            None => Found::new(answer, number(None)),
+            Some(value) => ClaimResult::of_value(answer, value),
+            None => ClaimResult::new(answer, number(None)),
         };
         match value {
             _ if answer != Answer::Open => found,
@@ -135,10 +143,11 @@ pub(super) fn metric(
         let needed = of_quantile(q, [min, max]);
         match sample.quantile(q) {
             Err(too_few) => {
-                Found::new(Answer::Open, too_few.to_string()).with_seeds("try", seeds(needed))
+                ClaimResult::new(Answer::Open, too_few.to_string()).with_seeds("try", seeds(needed))
             }
             Ok(Some(value)) if sample.len() < needed => {
-                let found = Found::of_value(within(sample.quantile_interval(q), min, max), value);
+                let found =
+                    ClaimResult::of_value(within(sample.quantile_interval(q), min, max), value);
                 if found.answer != Answer::Open {
                     return found;
                 }
@@ -153,13 +162,13 @@ pub(super) fn metric(
         Stat::P99 => quantile(0.99),
         Stat::Mean if !watched.is_empty() => {
             let (many, all) = (watched.len(), sample.len());
-            Found::new(Answer::Open, format!("{many} of {all} censored{}", longer()))
+            ClaimResult::new(Answer::Open, format!("{many} of {all} censored{}", longer()))
         }
         Stat::Mean => {
             let values: Vec<f64> =
                 observations.iter().map(|observation| observation.value).collect();
             let Some(mean) = metric_mean(name, &values) else {
-                return Found::new(Answer::Open, String::new());
+                return ClaimResult::new(Answer::Open, String::new());
             };
             of_mean(&mean, &values, [min, max], runs, seeds(ALIKE_NEEDED))
         }
@@ -189,8 +198,8 @@ fn of_mean(
     [min, max]: [Option<f64>; 2],
     runs: u64,
     needed: u64,
-) -> Found {
-    let found = |answer| Found::of_value(answer, mean.value);
+) -> ClaimResult {
+    let found = |answer| ClaimResult::of_value(answer, mean.value);
     let is_exact = mean.cautious == Some(mean.interval);
     let cautious = mean.cautious.map_or(Answer::Open, |it| within(it, min, max));
     if cautious != Answer::Open {

@@ -4,7 +4,7 @@ use records::aggregate::Aggregate;
 use records::outage::RTO;
 use sim_core::fault::Exit;
 
-use super::{Answer, Found};
+use super::{Answer, ClaimResult};
 use crate::base::key;
 use crate::base::numbers::spoken;
 use crate::findings::loss::{self, LOST_SPAN, Loss};
@@ -13,11 +13,11 @@ use crate::load::point::Point;
 
 /// Corrects what the runs `found` by what is known of their configuration.
 pub(super) fn corrected(
-    found: Found,
+    found: ClaimResult,
     claim: &Claim,
     point: &Point,
     aggregate: &Aggregate,
-) -> Found {
+) -> ClaimResult {
     match *claim {
         Claim::Metric { metric, stat: Stat::Max, min: None, max: Some(limit) }
             if *metric == RPO && aggregate.runs > 0 =>
@@ -28,9 +28,10 @@ pub(super) fn corrected(
             if *metric == RTO && !matches!(found.answer, Answer::Broken(_)) =>
         {
             match loss::misled_millis(point, aggregate) {
-                misled if misled > limit => Found::of_value(Answer::Broken(12), misled).with_note(
-                    ": for so long, clients that were cut off had writes acknowledged and lost",
-                ),
+                misled if misled > limit => ClaimResult::of_value(Answer::Broken(12), misled)
+                    .with_note(
+                        ": for so long, clients that were cut off had writes acknowledged and lost",
+                    ),
                 _ => found,
             }
         }
@@ -51,21 +52,21 @@ fn plausible_lag(point: &Point) -> Option<f64> {
     Some(lag.as_millis_f64())
 }
 
-fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> Found {
+fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> ClaimResult {
     let loss = Loss::of(point, aggregate);
     let measured = aggregate.samples.get(LOST_SPAN).map_or(0, |sample| sample.len() as u64);
     if point.simulation.programs().is_some() && loss.millis() <= limit {
         // A run ends at the first host that lacks writes, so the span may be longer.
         if loss::has_occurred(aggregate) {
             let answer = if limit > 0.0 { Answer::Open } else { Answer::Broken(12) };
-            return Found::new(answer, "acknowledged writes were lost");
+            return ClaimResult::new(answer, "acknowledged writes were lost");
         }
         if measured < aggregate.runs {
             let (unread, runs) = (aggregate.runs - measured, aggregate.runs);
             let text = format!(
                 "{unread} of {runs} runs read no writes back; that needs the workload set, queue or append, and a run that passes"
             );
-            return Found::new(Answer::Open, text);
+            return ClaimResult::new(Answer::Open, text);
         }
     }
     let answer = if loss.millis() <= limit { Answer::Holds } else { Answer::Broken(12) };
@@ -79,25 +80,25 @@ fn recovery_point(limit: f64, point: &Point, aggregate: &Aggregate) -> Found {
             ", but the replication lag is not known, and may be {}: lag= gives yours",
             spoken(lag)
         );
-        return Found::of_value(Answer::Open, loss.millis()).with_note(&note);
+        return ClaimResult::of_value(Answer::Open, loss.millis()).with_note(&note);
     }
 
     match loss {
-        Loss::All => Found::new(answer, "every copy of some data is lost"),
+        Loss::All => ClaimResult::new(answer, "every copy of some data is lost"),
         Loss::Span { millis, .. }
             if [Exit::Silent, Exit::Kill]
                 .into_iter()
                 .any(|exit| Some(millis) == loss::unsynced_millis(point, exit)) =>
         {
-            Found::of_value(answer, millis)
+            ClaimResult::of_value(answer, millis)
                 .with_note(": writes that are not yet synced can be lost")
         }
         _ if loss::has_occurred(aggregate) && !has_span => {
             let answer = if limit > 0.0 { Answer::Open } else { answer };
-            Found::new(answer, "writes were lost, whose span this protocol does not measure")
+            ClaimResult::new(answer, "writes were lost, whose span this protocol does not measure")
         }
-        Loss::Lag(millis) => Found::of_value(answer, millis)
+        Loss::Lag(millis) => ClaimResult::of_value(answer, millis)
             .with_note(": a write within the replication lag can be lost"),
-        Loss::None | Loss::Span { .. } => Found::of_value(answer, loss.millis()),
+        Loss::None | Loss::Span { .. } => ClaimResult::of_value(answer, loss.millis()),
     }
 }

@@ -3,22 +3,22 @@
 use records::aggregate::Aggregate;
 use sim_core::outcome::Verdict;
 
-use super::{Answer, Debt, Found, excess, of_point};
+use super::{Answer, ClaimResult, Debt, excess, of_point};
 use crate::base::numbers::in_runs;
 use crate::findings::samples::observations;
 use crate::load::expect::Claim;
-use crate::load::open::cases::Case;
+use crate::load::open::cases::OpenCase;
 use crate::load::point::Point;
 
 /// A case with its runs. It has none if they could not be made.
 pub(crate) struct Tried {
-    pub(crate) case: Case,
+    pub(crate) case: OpenCase,
     pub(crate) point: Point,
     pub(crate) aggregate: Aggregate,
 }
 
 /// Replaces what the runs of a point have `found` by what its worst case has.
-pub(crate) fn corrected(mut found: Found, claim: &Claim, all: &[Tried]) -> Found {
+pub(crate) fn corrected(mut found: ClaimResult, claim: &Claim, all: &[Tried]) -> ClaimResult {
     // A range, or a lower bound on a harm, describes the runs as they are written.
     let is_limit =
         matches!(claim, Claim::Metric { min, max, .. } if min.is_some() != max.is_some());
@@ -31,7 +31,7 @@ pub(crate) fn corrected(mut found: Found, claim: &Claim, all: &[Tried]) -> Found
         let mut own = of_point(claim, 0, (std::slice::from_ref(point), &[aggregate]), &[]);
         let is_worse = match (own.answer, case.guessed) {
             _ if aggregate.runs == 0 => {
-                own = Found::new(Answer::Open, format!("no run was made with {words}"));
+                own = ClaimResult::new(Answer::Open, format!("no run was made with {words}"));
                 found.answer == Answer::Holds && is_limit
             }
             (Answer::Broken(_) | Answer::Open, Some(key)) => {
@@ -60,7 +60,7 @@ pub(crate) fn corrected(mut found: Found, claim: &Claim, all: &[Tried]) -> Found
             }
         };
         if is_worse {
-            found = Found { case: Some(words), ..own };
+            found = ClaimResult { case: Some(words), ..own };
         }
     }
     found

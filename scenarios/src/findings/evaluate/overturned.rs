@@ -3,7 +3,7 @@
 use records::aggregate::Aggregate;
 
 use super::watch::Watched;
-use super::{Answer, Found};
+use super::{Answer, ClaimResult};
 use crate::base::numbers::{and, spoken};
 use crate::findings::loss::{LOST_SPAN, LOST_WRITES};
 use crate::findings::real_system;
@@ -12,11 +12,11 @@ use crate::load::point::Point;
 use crate::systems::difference::{Direction, Doubt, Figure, unsettled};
 
 pub(super) fn corrected(
-    found: Found,
+    found: ClaimResult,
     claim: &Claim,
     point: &Point,
     aggregate: &Aggregate,
-) -> Found {
+) -> ClaimResult {
     let (Some(system), &Claim::Metric { metric, min, max, .. }) = (point.derived.system, claim)
     else {
         return found;
@@ -49,7 +49,7 @@ pub(super) fn corrected(
         return found;
     }
     let note = format!("{}, but {}", found.note, words(&doubt));
-    Found { answer: Answer::Open, note, doubt: Some(doubt), ..found }
+    ClaimResult { answer: Answer::Open, note, doubt: Some(doubt), ..found }
 }
 
 fn figure_of(metric: &'static str) -> Figure {

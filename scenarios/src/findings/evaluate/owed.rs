@@ -8,7 +8,7 @@ use sim_core::outcome::Verdict;
 
 use super::blind::idle_fault;
 use super::unjudged::longer_horizon;
-use super::{Answer, Debt, Found, NEVER, Remedy};
+use super::{Answer, ClaimResult, Debt, NEVER, Remedy};
 use crate::base::key;
 use crate::base::numbers::{in_runs, spoken};
 use crate::base::status::Status;
@@ -26,11 +26,11 @@ const FEW_OPERATIONS: u64 = 10;
 
 /// `at` is the place of the point among those of its scenario.
 pub(super) fn corrected(
-    found: Found,
+    found: ClaimResult,
     claim: &Claim,
     at: usize,
     (points, aggregates): (&[Point], &[&Aggregate]),
-) -> Found {
+) -> ClaimResult {
     if !claim.is_of_pass() || matches!(found.answer, Answer::Broken(_)) {
         return found;
     }
@@ -64,23 +64,24 @@ pub(super) fn corrected(
 }
 
 /// What a single run that has passed still owes.
-pub(crate) fn of_run(point: &Point, aggregate: &Aggregate) -> Option<Found> {
-    let (passed, claim) = (Found::new(Answer::Holds, ""), Claim::Sound { waived: Vec::new() });
+pub(crate) fn of_run(point: &Point, aggregate: &Aggregate) -> Option<ClaimResult> {
+    let (passed, claim) =
+        (ClaimResult::new(Answer::Holds, ""), Claim::Sound { waived: Vec::new() });
     let found = corrected(passed, &claim, 0, (std::slice::from_ref(point), &[aggregate]));
     found.debt.is_some_and(|debt| debt != Debt::Durability).then_some(found)
 }
 
-fn failed(debt: Debt, status: Status, note: String) -> Found {
-    Found { debt: Some(debt), ..Found::new(Answer::Broken(status.code()), note) }
+fn failed(debt: Debt, status: Status, note: String) -> ClaimResult {
+    ClaimResult { debt: Some(debt), ..ClaimResult::new(Answer::Broken(status.code()), note) }
 }
 
-fn undecided(debt: Debt, note: String) -> Found {
-    Found { debt: Some(debt), ..Found::new(Answer::Open, note) }
+fn undecided(debt: Debt, note: String) -> ClaimResult {
+    ClaimResult { debt: Some(debt), ..ClaimResult::new(Answer::Open, note) }
 }
 
 const ACCEPTS_LOSS: &str = "a limit such as 'rpo<5m' says how much loss you accept";
 
-fn violation(point: &Point, aggregate: &Aggregate) -> Option<Found> {
+fn violation(point: &Point, aggregate: &Aggregate) -> Option<ClaimResult> {
     let owed = &point.derived.owed;
     let mut names = owed.properties.iter().copied().chain(owed.durability.then_some(NO_LOST_WRITE));
     let (name, broken) = names.find_map(|name| Some((name, aggregate.broken.get(name)?)))?;
@@ -97,7 +98,7 @@ fn violation(point: &Point, aggregate: &Aggregate) -> Option<Found> {
 
 /// A write that is at risk for a millisecond is lost in few runs, and in production all the same. No run has
 /// violated anything, so this misses a limit, as it would miss `rpo=0`.
-fn possible_loss(point: &Point, aggregate: &Aggregate, waits: &Waits) -> Option<Found> {
+fn possible_loss(point: &Point, aggregate: &Aggregate, waits: &Waits) -> Option<ClaimResult> {
     let has_faults = !point.simulation.setup().faults.is_empty();
     // Without a recovery, nobody can tell what the service would have had. Its outage decides.
     if !point.derived.owed.durability || !has_faults || waits.lost_quorum.is_some() {
@@ -114,13 +115,13 @@ fn possible_loss(point: &Point, aggregate: &Aggregate, waits: &Waits) -> Option<
     Some(failed(Debt::Durability, Status::Missed, note))
 }
 
-fn no_recovery(point: &Point, aggregate: &Aggregate, waits: &Waits) -> Option<Found> {
+fn no_recovery(point: &Point, aggregate: &Aggregate, waits: &Waits) -> Option<ClaimResult> {
     let lost = waits.lost_quorum.filter(|_| point.derived.owed.recovery)?;
     let note = format!("{NEVER}{}", in_runs(lost.runs, aggregate.runs));
     Some(failed(Debt::Recovery, Status::Stalled, note))
 }
 
-fn unfinished_outage(point: &Point, aggregate: &Aggregate, waits: &Waits) -> Option<Found> {
+fn unfinished_outage(point: &Point, aggregate: &Aggregate, waits: &Waits) -> Option<ClaimResult> {
     if !point.derived.owed.recovery || !point.entry.about.is_service {
         return None;
     }
@@ -137,7 +138,7 @@ fn unfinished_outage(point: &Point, aggregate: &Aggregate, waits: &Waits) -> Opt
     Some(undecided(Debt::Recovery, note))
 }
 
-fn unchecked_liveness(point: &Point, aggregate: &Aggregate) -> Option<Found> {
+fn unchecked_liveness(point: &Point, aggregate: &Aggregate) -> Option<ClaimResult> {
     // Nothing is due for clients that are cut off, nor for agents that have ended without a decision.
     let is_excused = is_cut_off(point, aggregate) || aggregate.requests.undecided_runs > 0;
     if !point.derived.owed.liveness || is_excused {
@@ -158,7 +159,7 @@ fn unchecked_liveness(point: &Point, aggregate: &Aggregate) -> Option<Found> {
     };
     let reason = format!("{reason}; unsafe=never asks only for safety");
     let remedy = longer_horizon(aggregate).map(Remedy::Horizon);
-    Some(Found { remedy, ..undecided(Debt::Liveness(property), reason) })
+    Some(ClaimResult { remedy, ..undecided(Debt::Liveness(property), reason) })
 }
 
 /// A guarantee of liveness that fewer than half of the runs could check, and the runs that could.
@@ -173,7 +174,7 @@ pub(crate) fn rarely_checked_liveness(aggregate: &Aggregate) -> Option<(&'static
 }
 
 /// The loads of a curve, or of an axis over the rate, are there to find the limit. One of them must be carried.
-fn overload(at: usize, points: &[Point], aggregates: &[&Aggregate]) -> Option<Found> {
+fn overload(at: usize, points: &[Point], aggregates: &[&Aggregate]) -> Option<ClaimResult> {
     let point = &points[at];
     let is_search = point.derived.curve.is_some() || point.param(key::RATE.path).is_some();
     let mut all = points.iter().zip(aggregates);
@@ -188,7 +189,7 @@ fn overload(at: usize, points: &[Point], aggregates: &[&Aggregate]) -> Option<Fo
     Some(undecided(Debt::Load, note))
 }
 
-fn failures_without_fault(point: &Point, aggregate: &Aggregate) -> Option<Found> {
+fn failures_without_fault(point: &Point, aggregate: &Aggregate) -> Option<ClaimResult> {
     let has_failed_runs = aggregate.count(Verdict::Pass) < aggregate.runs;
     if !point.derived.owed.load || !point.entry.about.is_service || has_failed_runs {
         return None;

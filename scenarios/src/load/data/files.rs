@@ -10,7 +10,7 @@ use crate::base::document::take;
 use crate::base::sources::Sources;
 use crate::formats::input::{Input, at};
 use crate::formats::sheet::Wrong;
-use crate::load::catalog::{DATA, Find, Found};
+use crate::load::catalog::{DATA, Find, ScenarioFile};
 
 pub(super) struct Files<'a> {
     pub(super) folder: Option<&'a Path>,
@@ -29,7 +29,7 @@ impl Files<'_> {
         what: &str,
         setting: &Settings,
         read: impl FnOnce(&Input<'_>, O) -> Result<T, Wrong>,
-    ) -> Result<(T, Found), Diagnostic> {
+    ) -> Result<(T, ScenarioFile), Diagnostic> {
         let mut options = setting.clone();
         let file = take(&mut options, "file")
             .map_or_else(|| std::mem::replace(&mut options, Settings::empty()), |it| it.settings);

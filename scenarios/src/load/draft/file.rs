@@ -14,7 +14,7 @@ use crate::base::document::{leaves, merge, take};
 use crate::base::setting_names::{path_of, short_setting};
 use crate::base::sources::Sources;
 use crate::base::text_file::FORMAT;
-use crate::load::catalog::{self, Find, Found};
+use crate::load::catalog::{self, Find, ScenarioFile};
 use crate::load::form;
 use crate::load::migrate;
 use crate::load::variant::Variant;
@@ -39,7 +39,7 @@ pub(crate) struct Chain {
 
 /// What the passes over a file know.
 pub(crate) struct Context<'a> {
-    pub(crate) found: Found,
+    pub(crate) found: ScenarioFile,
     /// Whether it names its format, as all that Synod writes does.
     pub(crate) has_format: bool,
     pub(crate) sources: &'a mut Sources,
@@ -52,7 +52,7 @@ pub(crate) struct Context<'a> {
 /// # Errors
 /// When a file cannot be read or is no TOML, or they extend each other in a circle or too long a chain.
 pub(crate) fn extended(
-    found: Found,
+    found: ScenarioFile,
     sources: &mut Sources,
     chain: &mut Chain,
     find: Find<'_>,

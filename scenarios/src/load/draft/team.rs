@@ -3,7 +3,7 @@
 use super::example::{TEMPLATE, fit_example};
 use super::{Draft, Step, point};
 use crate::load::{form, mechanism};
-use crate::team::{self, Case, Team};
+use crate::team::{self, Team, TeamDraft};
 
 pub(super) fn give_team(draft: &mut Draft<point::Context>) -> Step {
     draft.context.derived.is_example = draft.root.get(TEMPLATE).is_some();
@@ -25,7 +25,7 @@ pub(super) fn cast_roles(draft: &mut Draft<point::Context>) -> Step {
     with_team(draft, team::cast_roles)
 }
 
-fn with_team(draft: &mut Draft<point::Context>, apply: fn(&Team, &mut Case<'_>)) -> Step {
+fn with_team(draft: &mut Draft<point::Context>, apply: fn(&Team, &mut TeamDraft<'_>)) -> Step {
     let team = std::mem::take(&mut draft.context.team);
     if let Some(mut case) = case(draft) {
         apply(&team, &mut case);
@@ -49,9 +49,9 @@ pub(super) fn arm_liars(draft: &mut Draft<point::Context>) -> Step {
 }
 
 /// `None` if the point has no protocol.
-fn case(Draft { root, errors, context }: &mut Draft<point::Context>) -> Option<Case<'_>> {
+fn case(Draft { root, errors, context }: &mut Draft<point::Context>) -> Option<TeamDraft<'_>> {
     let derived = &mut context.derived;
-    Some(Case {
+    Some(TeamDraft {
         entry: context.entry?,
         regions: form::regions(root),
         is_use_case: root.get(mechanism::KEY).is_some(),

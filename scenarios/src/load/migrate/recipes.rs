@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 
 use super::{CORRECTIONS, DEFAULTS, FIXED};
 use crate::base::values::inline;
-use crate::load::catalog::{ANSWERS, Found};
+use crate::load::catalog::{ANSWERS, ScenarioFile};
 use crate::load::scenario::{Overrides, Recorded};
 
 /// Names the defaults that the files of a stored sweep had, unless they do so themselves.
@@ -56,6 +56,6 @@ fn is_in_long_form(scenario: &Recorded, overrides: &Overrides) -> bool {
 
 /// Whether this is a copy of recorded answers from up to the fourth release, which had a row for each rule even where
 /// there was one agent.
-pub(crate) fn has_rows_for_one_agent(answers: &Found) -> bool {
+pub(crate) fn has_rows_for_one_agent(answers: &ScenarioFile) -> bool {
     !answers.stem.starts_with(ANSWERS)
 }

@@ -24,14 +24,14 @@ const USUAL_CORRELATION: &str = "44%";
 
 /// A point with more settings.
 #[derive(Clone, Default)]
-pub(crate) struct Case {
+pub(crate) struct OpenCase {
     /// The value of each path.
     settings: Vec<(String, Json)>,
     /// The key of a quantity whose value is a guess here. Such a case can only cast doubt.
     pub(crate) guessed: Option<&'static str>,
 }
 
-impl Case {
+impl OpenCase {
     fn with(&self, path: &str, value: Json) -> Self {
         let mut case = self.clone();
         case.settings.push((path.to_owned(), value));
@@ -61,13 +61,13 @@ impl Case {
 }
 
 /// The cases beside the point itself, those with the fewest changes first.
-pub(crate) fn of(point: &Point) -> Vec<Case> {
+pub(crate) fn of(point: &Point) -> Vec<OpenCase> {
     // A stored run has made every choice, and a review has a point for each.
     if point.derived.is_stored || point.failure_in_review().is_some() {
         return Vec::new();
     }
 
-    let mut all = vec![Case::default()];
+    let mut all = vec![OpenCase::default()];
     if point.entry.about.is_service {
         for choose in [leaders, voters, roles, clients] {
             let mut more = Vec::new();
@@ -109,7 +109,7 @@ fn hit(point: &Point) -> Vec<NodeId> {
 }
 
 /// The leaders that would fare differently: one of each other region, each node that a fault names, and one that none does.
-fn leaders(case: &Case, point: &Point, _: &Point) -> Vec<Case> {
+fn leaders(case: &OpenCase, point: &Point, _: &Point) -> Vec<OpenCase> {
     let roles = Open { point, is_leader_fixed: true, shard: None, limits_outage: false }.none();
     if !roles.protocol[FIRST_LEADER].is_number() || is_written(point, key::FIRST_LEADER.path) {
         return Vec::new();
@@ -137,7 +137,7 @@ fn leaders(case: &Case, point: &Point, _: &Point) -> Vec<Case> {
 }
 
 /// Voters that stand apart survive every fault of the nodes.
-fn voters(case: &Case, point: &Point, _: &Point) -> Vec<Case> {
+fn voters(case: &OpenCase, point: &Point, _: &Point) -> Vec<OpenCase> {
     let file = &point.derived.server_file;
     let is_open = is_assumed(point, key::PROTOCOL_VOTERS.path)
         && point.voters().is_empty()
@@ -147,7 +147,7 @@ fn voters(case: &Case, point: &Point, _: &Point) -> Vec<Case> {
 }
 
 /// The standbys, the leading voter and a split vote, as a review chooses them.
-fn roles(case: &Case, point: &Point, so_far: &Point) -> Vec<Case> {
+fn roles(case: &OpenCase, point: &Point, so_far: &Point) -> Vec<OpenCase> {
     if point.simulation.facts().controller.is_none() || point.simulation.setup().faults.is_empty() {
         return Vec::new();
     }
@@ -166,7 +166,7 @@ fn roles(case: &Case, point: &Point, so_far: &Point) -> Vec<Case> {
 }
 
 /// Clients on both sides of a partition. Otherwise nobody may write to a primary that is cut off.
-fn clients(case: &Case, point: &Point, so_far: &Point) -> Vec<Case> {
+fn clients(case: &OpenCase, point: &Point, so_far: &Point) -> Vec<OpenCase> {
     let setup = point.simulation.setup();
     let splits_a_site = setup.faults.iter().any(|spec| {
         let is_site = |it: &Target| matches!(it, Target::Zone(_) | Target::LeaderRegion);
@@ -193,11 +193,11 @@ fn clients(case: &Case, point: &Point, so_far: &Point) -> Vec<Case> {
 }
 
 /// Real models make the same mistakes.
-fn correlated(point: &Point) -> Option<Case> {
+fn correlated(point: &Point) -> Option<OpenCase> {
     let is_open = point.has(key::TRUTH)
         && point.is_vote()
         && point.answers.is_none()
         && !point.has(key::TRUTH_CORRELATION);
-    let case = Case { guessed: Some("correlation"), ..Case::default() };
+    let case = OpenCase { guessed: Some("correlation"), ..OpenCase::default() };
     is_open.then(|| case.with(key::TRUTH_CORRELATION.path, json!(USUAL_CORRELATION)))
 }

@@ -8,7 +8,7 @@ use crate::base::document::text_of;
 use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::sources::Sources;
-use crate::load::catalog::{self, Found};
+use crate::load::catalog::{self, ScenarioFile};
 use crate::load::layers::LayerError;
 use crate::load::point::plain;
 
@@ -35,7 +35,7 @@ fn selected(scenario: Scenario) -> Result<Scenario, Error> {
 pub(crate) fn as_if_in(file: &std::path::Path, text: &str) -> Option<Scenario> {
     let (shown, stem) = (file.display().to_string(), "scenario".to_owned());
     let folder = Some(file.parent().unwrap_or("".as_ref()).to_owned());
-    let found = Found { shown, stem, text: text.to_owned(), folder };
+    let found = ScenarioFile { shown, stem, text: text.to_owned(), folder };
     let (mut sources, mut edits) = (Sources::default(), Edits::default());
     let files = Files::Unwritten(&found);
     let mut scenario = read("", files, &edits, Profiles::Everywhere, &mut sources).ok()?;
@@ -54,7 +54,7 @@ pub(crate) fn unwritten(file: &std::path::Path, text: &str) -> Result<Scenario, 
     let stem = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
     let folder = Some(file.parent().unwrap_or("".as_ref()).to_owned());
     let (found, mut sources) =
-        (Found { shown, stem, text: text.to_owned(), folder }, Sources::default());
+        (ScenarioFile { shown, stem, text: text.to_owned(), folder }, Sources::default());
     read("", Files::Unwritten(&found), &Edits::default(), Profiles::Everywhere, &mut sources)
         .map_err(|error| error.drawn(&sources, false))
 }
@@ -62,7 +62,7 @@ pub(crate) fn unwritten(file: &std::path::Path, text: &str) -> Result<Scenario, 
 fn of_source(shown: &str, text: &str, sources: &mut Sources) -> Result<Scenario, LayerError> {
     let source = sources.add(shown, text);
     let (shown, stem) = (shown.to_owned(), "scenario".to_owned());
-    let mut files = vec![Found { shown, stem, text: text.to_owned(), folder: None }];
+    let mut files = vec![ScenarioFile { shown, stem, text: text.to_owned(), folder: None }];
     if let Some(field) = sources.parse(source)?.field("extends") {
         let Some(mechanism) = text_of(&field.settings).and_then(catalog::by_mechanism) else {
             let title = "`extends` is not allowed in a self-contained scenario";

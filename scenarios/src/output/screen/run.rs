@@ -11,7 +11,7 @@ use crate::base::numbers::{amount, spoken};
 use crate::base::status::Status;
 use crate::base::terminal::aligned;
 use crate::findings::caveat::{self, Caveat};
-use crate::findings::evaluate::{Answer, Found, owed};
+use crate::findings::evaluate::{Answer, ClaimResult, owed};
 use crate::findings::experience::{Experience, aggregate_of};
 use crate::findings::judged::{blame, unjudged};
 use crate::findings::outcome::{verdict_mark, with_options, with_short_times};
@@ -39,7 +39,7 @@ pub(super) fn verdict(point: &Point, outcome: &Outcome) -> Screen {
         let experience = Experience::of_point(point, &aggregate);
         let mark = Mark::of_pass(&experience);
         match owed::of_run(point, &aggregate) {
-            Some(Found { answer, note, .. }) => {
+            Some(ClaimResult { answer, note, .. }) => {
                 let word = if answer == Answer::Open { "UNDECIDED" } else { "FAIL" };
                 screen.say(answer.mark(), &format!("{word}: {note}."));
             }

@@ -5,7 +5,7 @@ use crate::base::diagnostic::clean;
 use crate::base::terminal::{painted, plural};
 use crate::findings::evaluate::Answer;
 use crate::output::outcome::Mark;
-use crate::output::suite::{self, Case, Suite, Worded, Wording, junit};
+use crate::output::suite::{self, Suite, SuiteCase, Worded, Wording, junit};
 
 /// The most failing cases of a scenario that `-v` lists.
 const CASES: usize = 5;
@@ -67,7 +67,7 @@ pub(crate) fn screen(
     screen
 }
 
-fn place(suite: &Suite, case: &Case) -> String {
+fn place(suite: &Suite, case: &SuiteCase) -> String {
     let place = case.place.as_ref().map(|place| format!("{}:{}", place.file, place.line));
     place.unwrap_or_else(|| suite.shown.clone())
 }

@@ -10,7 +10,7 @@ use crate::output::outcome::Mark;
 use std::fmt::Write as _;
 use std::path::{Component, Path, PathBuf};
 
-use super::{Case, Suite, Worded, Wording};
+use super::{Suite, SuiteCase, Worded, Wording};
 
 /// Failures that get an annotation of their own; one more says how many are left.
 pub(crate) const MOST_ANNOTATIONS: usize = 9;
@@ -42,7 +42,7 @@ pub(crate) fn worded_annotations(suites: &[Suite], wordings: &[Wording]) -> Vec<
     lines
 }
 
-fn annotation(suite: &Suite, case: &Case, mut message: String) -> String {
+fn annotation(suite: &Suite, case: &SuiteCase, mut message: String) -> String {
     if let Some(witness) = &case.witness {
         let _ = write!(message, "\n{witness}");
     }
@@ -166,7 +166,7 @@ mod tests {
     use crate::findings::evaluate::Answer;
 
     fn suite(name: &str, failures: usize) -> Suite {
-        let case = |number: usize| Case {
+        let case = |number: usize| SuiteCase {
             claim: format!("claim {number}"),
             point: (0, "p0 voting a=1%".to_owned()),
             answer: Answer::Broken(10),

@@ -9,7 +9,7 @@ use crate::base::error::Error;
 use crate::findings::evaluate::Answer;
 use crate::load::dropped::Dropped;
 
-use super::{Case, Suite, Worded, Wording};
+use super::{Suite, SuiteCase, Worded, Wording};
 
 /// Cases of a suite that came true and are written all the same; nobody reads more of them.
 const MOST_PASSING: usize = 1_000;
@@ -42,7 +42,7 @@ fn write_suites(
     names_files: bool,
 ) -> fmt::Result {
     let worded = Worded::all(suites, wordings);
-    let cases: Vec<Vec<(&Case, String)>> = worded.iter().map(written).collect();
+    let cases: Vec<Vec<(&SuiteCase, String)>> = worded.iter().map(written).collect();
     writeln!(xml, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>")?;
     // Jenkins refuses `skipped` on this element.
     writeln!(xml, "<testsuites name=\"synod\" {}>", counts(&cases.concat()))?;
@@ -83,9 +83,9 @@ fn write_suites(
 }
 
 /// The cases that are written.
-fn written<'a>(worded: &Worded<'a>) -> Vec<(&'a Case, String)> {
+fn written<'a>(worded: &Worded<'a>) -> Vec<(&'a SuiteCase, String)> {
     let mut passing = 0;
-    let is_written = |(case, _): &(&Case, String)| {
+    let is_written = |(case, _): &(&SuiteCase, String)| {
         passing += usize::from(case.answer == Answer::Holds);
         case.answer != Answer::Holds || passing <= MOST_PASSING
     };
@@ -93,7 +93,7 @@ fn written<'a>(worded: &Worded<'a>) -> Vec<(&'a Case, String)> {
 }
 
 /// How many cases there are and how they ended, as attributes.
-fn counts(cases: &[(&Case, String)]) -> String {
+fn counts(cases: &[(&SuiteCase, String)]) -> String {
     let count = |is: fn(Answer) -> bool| cases.iter().filter(|(case, _)| is(case.answer)).count();
     let errors = count(|answer| answer == Answer::Open);
     let failures = count(|answer| matches!(answer, Answer::Broken(_)));
@@ -106,7 +106,7 @@ fn counts(cases: &[(&Case, String)]) -> String {
 fn write_case(
     xml: &mut String,
     (worded, class, seconds): (Worded<'_>, &str, f64),
-    (case, message): &(&Case, String),
+    (case, message): &(&SuiteCase, String),
     names_files: bool,
 ) -> fmt::Result {
     let suite = worded.suite;
@@ -145,7 +145,7 @@ fn write_case(
 }
 
 /// The seeds of a case, for people.
-pub(crate) fn seeds(case: &Case) -> String {
+pub(crate) fn seeds(case: &SuiteCase) -> String {
     case.seeds.iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
 }
 
@@ -198,7 +198,7 @@ mod tests {
         let kept: String =
             ('\t'..='\n').chain(' '..='~').chain('\u{a0}'..='ÿ').chain(['😀']).collect();
         let expected = format!("<b> & \"c\" 'd' ]]> red\n{kept}");
-        let case = Case {
+        let case = SuiteCase {
             claim: "all runs pass".to_owned(),
             point: (0, String::new()),
             answer: Answer::Open,

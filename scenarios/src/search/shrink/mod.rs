@@ -49,7 +49,7 @@ pub(crate) use written::{in_toml, regression_test};
 
 /// A scenario, and the run of it that fails.
 #[derive(Clone, Debug)]
-pub struct Case {
+pub struct FailingCase {
     /// The scenario without its name: what is run.
     pub document: Json,
     /// The seed.
@@ -70,7 +70,7 @@ pub struct Case {
     pub value: Option<Measure>,
 }
 
-impl Case {
+impl FailingCase {
     fn new(document: Json, point: &Point, outcome: &Outcome, limit: Option<&Limit>) -> Self {
         let setup = point.simulation.setup();
         let operations = match outcome.metrics.ops_count {
@@ -118,9 +118,9 @@ pub struct Shrunk {
     /// The limit that is missed, if no property is broken.
     pub limit: Option<Limit>,
     /// The run as it was.
-    pub before: Case,
+    pub before: FailingCase,
     /// The smallest that was found.
-    pub after: Case,
+    pub after: FailingCase,
     /// How many candidates were tried.
     pub tries: u64,
     /// Whether there were tries left when nothing could be made smaller.
@@ -134,7 +134,7 @@ pub struct Shrunk {
 /// The outcome of the run, if there is nothing in it to shrink.
 pub fn shrink(
     task: &Task<'_>,
-    progress: &(dyn Fn(&Case, u64) + Sync),
+    progress: &(dyn Fn(&FailingCase, u64) + Sync),
 ) -> Result<Shrunk, Box<Outcome>> {
     let rules = Rules {
         work: None,
@@ -223,7 +223,7 @@ pub(crate) fn under(
     let document = document::terse(&resolved, rules.fixed, |less| {
         build(less).is_ok_and(|point| point.resolved() == resolved)
     });
-    let before = Case::new(document, task.point, &outcome, limit.as_ref());
+    let before = FailingCase::new(document, task.point, &outcome, limit.as_ref());
 
     let best = before.clone();
     let mut shrinker = Shrinker {
@@ -254,7 +254,7 @@ pub(crate) fn under(
 pub(crate) fn on_threads(
     task: &Task<'_>,
     jobs: usize,
-    progress: &(dyn Fn(&Case, u64) + Sync),
+    progress: &(dyn Fn(&FailingCase, u64) + Sync),
 ) -> Result<Result<Shrunk, Box<Outcome>>, Error> {
     Ok(crate::base::pool::pool(jobs)?.install(|| shrink(task, progress)))
 }
@@ -268,11 +268,11 @@ struct Shrinker<'a> {
     is_planted: bool,
     /// Whether enough nodes must stay in use. A test with fewer is undecided once its bug is fixed.
     keeps_quorum: bool,
-    best: Case,
+    best: FailingCase,
     tries: u64,
     /// The work that is left, if a regression test is made.
     work: Option<u64>,
-    before: Case,
+    before: FailingCase,
     /// The expected properties that the protocol does not guarantee.
     expected: Vec<String>,
     rules: Rules<'a>,
@@ -294,7 +294,7 @@ mod tests {
         // As of a protocol that panics when it boots.
         let outcome = Outcome::panicked(0, "no disk".to_owned());
         let failure = Failure::of(&outcome).expect("a panic is one");
-        let best = Case::new(point.resolved(), point, &outcome, None);
+        let best = FailingCase::new(point.resolved(), point, &outcome, None);
         let limits = Vec::new();
         let task = Task { point, seed: 0, others: OTHERS, most_tries: 9, limits };
         let progress = &|_: &Shrunk| {};

@@ -6,7 +6,7 @@ use rayon::prelude::*;
 use serde_json::json;
 
 use super::document::{self, Step};
-use super::{Allow, Case, Shrinker, Shrunk};
+use super::{Allow, FailingCase, Shrinker, Shrunk};
 use crate::base::key;
 use crate::load::machines::JOB;
 
@@ -130,7 +130,7 @@ impl Shrinker<'_> {
 
     /// The same scenario under another seed that fails after fewer events.
     pub(super) fn take_another_seed(&mut self) {
-        let same = |best: &Case| [best.document.clone()];
+        let same = |best: &FailingCase| [best.document.clone()];
         while self.try_all(&same(&self.best), Allow::Fewer).is_some() {}
     }
 
@@ -143,7 +143,8 @@ impl Shrinker<'_> {
             let seed = (!(self.rules.is_stopped)()).then_some(*seed)?;
             self.case(&self.best.document, &point, (seed, &work))
         };
-        let mut cases: Vec<Case> = seeds.par_iter().with_max_len(1).filter_map(case).collect();
+        let mut cases: Vec<FailingCase> =
+            seeds.par_iter().with_max_len(1).filter_map(case).collect();
         self.tries += 1;
         cases.sort_by_key(|case| case.events);
         // The shortest run of all may be one without any request.

@@ -12,7 +12,7 @@ use sim_core::trace::StepKind;
 use sim_core::workload::ClientsAt;
 
 use super::document::{below, without};
-use super::{CALL, Case, Failure, SET_UP, Shrinker, cost, judged, schedule, written};
+use super::{CALL, FailingCase, Failure, SET_UP, Shrinker, cost, judged, schedule, written};
 use crate::load::point::{self, Point};
 
 /// The other seeds that most candidates are tried on; all of them only where one strike or one node
@@ -100,7 +100,7 @@ impl Shrinker<'_> {
         candidate: &Json,
         allow: Allow,
         (seeds, work): (u64, &AtomicU64),
-    ) -> Option<Case> {
+    ) -> Option<FailingCase> {
         if self
             .rules
             .fixed
@@ -130,7 +130,7 @@ impl Shrinker<'_> {
             Allow::Fewer => self.best.events.checked_sub(1)?,
         };
         let case = |seed| self.case(candidate, &point, (seed, work));
-        let is_small = |case: &Case| {
+        let is_small = |case: &FailingCase| {
             case.events <= most
                 && (!self.policy.shrinks_requests_first || case.operations <= self.best.operations)
         };
@@ -139,7 +139,7 @@ impl Shrinker<'_> {
     }
 
     /// Whether a case that is to become a test leaves something to check once its bug is fixed: a request, and time.
-    pub(super) fn can_be_judged(&self, case: &Case, work: &AtomicU64) -> bool {
+    pub(super) fn can_be_judged(&self, case: &FailingCase, work: &AtomicU64) -> bool {
         if self.work.is_none() {
             return true;
         }
@@ -157,7 +157,7 @@ impl Shrinker<'_> {
     }
 
     /// Nothing is owed to a client that sits at a Byzantine node.
-    fn asks_a_correct_node(&self, case: &Case) -> bool {
+    fn asks_a_correct_node(&self, case: &FailingCase) -> bool {
         let is_attack = |fault: &Json| fault["kind"] == FaultKind::Corrupt.name();
         if !schedule::entries(&case.document).iter().any(is_attack) {
             return true;
@@ -183,7 +183,7 @@ impl Shrinker<'_> {
         document: &Json,
         point: &Point,
         (seed, work): (u64, &AtomicU64),
-    ) -> Option<Case> {
+    ) -> Option<FailingCase> {
         let (outcome, events) = self.probe.watch(|| counted(point.simulation.as_ref(), seed))?;
         let outcome = judged(outcome, &self.expected);
         let calls = point.simulation.programs().map_or(0, |it| it.last_evidence().calls);
@@ -200,7 +200,7 @@ impl Shrinker<'_> {
         if self.keeps_quorum && ends_without_quorum(point, &outcome) {
             return None;
         }
-        let mut case = Case::new(document.clone(), point, &outcome, limit);
+        let mut case = FailingCase::new(document.clone(), point, &outcome, limit);
 
         // Otherwise an earlier horizon would look like a smaller run.
         if case.failed_at > outcome.ended {
@@ -225,7 +225,7 @@ impl Shrinker<'_> {
 
     /// Whether a failure is the doing of the planted bug, if it was: the same run without the bug
     /// does not fail alike.
-    pub(super) fn is_its_doing(&self, case: &Case) -> bool {
+    pub(super) fn is_its_doing(&self, case: &FailingCase) -> bool {
         let sound = || without(&case.document, [&below("protocol", "mutant")]);
         !self.is_planted
             || self.build(&sound()).is_none_or(|point| {

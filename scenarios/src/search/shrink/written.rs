@@ -10,7 +10,7 @@ use sim_core::time::Duration;
 
 use super::limit::measured;
 use super::schedule::{entries, spec};
-use super::{Case, Failure, Shrunk};
+use super::{FailingCase, Failure, Shrunk};
 use crate::base::diagnostic::clean;
 use crate::base::edit::Edits;
 use crate::base::key;
@@ -40,7 +40,7 @@ pub fn headline(shrunk: &Shrunk) -> String {
 }
 
 /// What is left, in a sentence: `3 nodes; crash n0 at 60ms for 5ms`.
-pub fn sentence(case: &Case) -> String {
+pub fn sentence(case: &FailingCase) -> String {
     let faults = Vec::from_iter(entries(&case.document).iter().filter_map(spec));
     in_words(&case.document, case.nodes, &faults)
 }
@@ -103,7 +103,7 @@ pub(super) struct Lengthened {
 }
 
 /// Lengthens a case, if it still fails so.
-pub(super) fn lengthened(case: &Case, failure: &Failure) -> Option<Lengthened> {
+pub(super) fn lengthened(case: &FailingCase, failure: &Failure) -> Option<Lengthened> {
     let mut root = case.document.clone();
     let read = |root: &Json| point::build("", point::settings(root), Vec::new()).ok();
     let short =

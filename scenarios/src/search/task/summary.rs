@@ -2,7 +2,7 @@
 
 use sim_core::machine::Evidence;
 
-use super::Found;
+use super::SearchResult;
 use crate::search::MAIN_KINDS;
 pub use crate::search::undecided;
 
@@ -13,7 +13,7 @@ const UNLISTED: [&str; 4] = ["heal", "restart", "add", "remove"];
 const MOST_NAMES: usize = 6;
 
 /// The kinds of fault, each with the runs in which it reached the code. Those that never did come second.
-fn kinds(found: &Found) -> [Vec<(&'static str, u64)>; 2] {
+fn kinds(found: &SearchResult) -> [Vec<(&'static str, u64)>; 2] {
     let mut runs = found.faults.clone();
     runs.retain(|kind, _| !UNLISTED.contains(kind));
     let (reached, untried) = runs.into_iter().partition(|(_, count)| *count > 0);
@@ -21,7 +21,7 @@ fn kinds(found: &Found) -> [Vec<(&'static str, u64)>; 2] {
 }
 
 /// The kinds of fault that a test has named, and that no run has tested.
-pub(crate) fn untested(found: &Found) -> Vec<String> {
+pub(crate) fn untested(found: &SearchResult) -> Vec<String> {
     let [_, untried] = kinds(found);
     let named = untried.iter().filter(|(kind, _)| found.runs > 0 && found.named.contains(kind));
     named
@@ -30,7 +30,7 @@ pub(crate) fn untested(found: &Found) -> Vec<String> {
 }
 
 /// Why a pass shows less than it seems to.
-pub fn warnings(found: &Found) -> Vec<String> {
+pub fn warnings(found: &SearchResult) -> Vec<String> {
     let (runs, mut warnings) = (found.runs, Vec::new());
     for doubt in &found.evidence.doubts {
         warnings.push(format!(
@@ -42,7 +42,7 @@ pub fn warnings(found: &Found) -> Vec<String> {
 }
 
 /// What follows the number of runs in a summary.
-pub fn details(found: &Found, has_clients: bool) -> String {
+pub fn details(found: &SearchResult, has_clients: bool) -> String {
     let Evidence { succeeded, failed, hung, restarts, calm_phases, .. } = found.evidence;
     let mut text = String::new();
     if found.runs == 0 {
@@ -65,7 +65,7 @@ pub fn details(found: &Found, has_clients: bool) -> String {
     text
 }
 
-fn list(mut kinds: Vec<(&str, u64)>, found: &Found) -> String {
+fn list(mut kinds: Vec<(&str, u64)>, found: &SearchResult) -> String {
     // A job has only its incidents, which are few.
     let (all, place) =
         (kinds.len(), |kind: &str| MAIN_KINDS.iter().position(|main| main.0 == kind));

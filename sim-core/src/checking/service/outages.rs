@@ -67,7 +67,7 @@ struct Probe {
 
 /// The outages of a group.
 #[derive(Clone, Default)]
-pub(crate) struct Found {
+pub(crate) struct GroupOutages {
     /// Of equal ones, the first.
     pub(crate) longest: Option<Outage>,
     /// The one that lasts at the end, if clients keep asking in it.
@@ -108,7 +108,7 @@ pub(crate) struct Tracker<'a> {
     /// The outage that the next failure would prolong.
     unfinished: Option<Outage>,
 
-    found: Found,
+    found: GroupOutages,
 }
 
 impl<'a> Tracker<'a> {
@@ -127,7 +127,7 @@ impl<'a> Tracker<'a> {
             attempts: 0,
             last_answer: Time::ZERO,
             unfinished: None,
-            found: Found::default(),
+            found: GroupOutages::default(),
         }
     }
 
@@ -237,7 +237,7 @@ impl<'a> Tracker<'a> {
 
     /// Notes an outage, in place of those that it prolongs.
     fn note(&mut self, outage: Outage) {
-        let Found { longest, all, .. } = &mut self.found;
+        let GroupOutages { longest, all, .. } = &mut self.found;
         if longest.is_none_or(|known| known.from == outage.from || known.length() < outage.length())
         {
             *longest = Some(outage);
@@ -249,7 +249,7 @@ impl<'a> Tracker<'a> {
     }
 
     /// `last_request` is when any client asked last.
-    pub(crate) fn finish(mut self, last_request: Time, end: Time) -> Found {
+    pub(crate) fn finish(mut self, last_request: Time, end: Time) -> GroupOutages {
         self.close_gap(end, true);
 
         if self.finish_with_fault(end) {

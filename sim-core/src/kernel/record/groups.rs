@@ -6,7 +6,7 @@
 
 use super::Record;
 use crate::checking::service::Outage;
-use crate::checking::service::outages::{Fate, Found, KEEP_ASKING, Tracker, Wait, follow};
+use crate::checking::service::outages::{Fate, GroupOutages, KEEP_ASKING, Tracker, Wait, follow};
 use crate::kernel::clients::{Kind, LONGEST_ATTEMPT, Recorded};
 use crate::values::id::ClientId;
 use crate::values::map::SortedMap;
@@ -84,7 +84,7 @@ impl Record<'_> {
         requests: impl Iterator<Item = Recorded>,
         among: Among,
         keeps_all: bool,
-    ) -> Found {
+    ) -> GroupOutages {
         // Distant clients have longer waits, which are no outage of their region while they meet the deadline.
         let least_attempts = u32::from(among.region.is_some());
         let mut tracker = [Tracker::new(self.first, least_attempts, keeps_all)];
@@ -102,7 +102,7 @@ impl Record<'_> {
     /// an outage of its own that is longer than `bound`.
     pub(super) fn add_parts(
         &self,
-        whole: &mut Found,
+        whole: &mut GroupOutages,
         among: Among,
         bound: Duration,
         keeps_all: bool,
@@ -189,7 +189,7 @@ impl Record<'_> {
     }
 
     /// The outages of each group of some requests.
-    fn of_groups(&self, among: Among, keeps_all: bool) -> Vec<Found> {
+    fn of_groups(&self, among: Among, keeps_all: bool) -> Vec<GroupOutages> {
         if among == Among::CUT_OFF && !self.sides.was_ever_split() {
             return Vec::new();
         }

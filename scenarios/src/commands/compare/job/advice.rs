@@ -1,6 +1,6 @@
 //! The trade-off in a grid: the cheapest coordinator that does the job, and what each other one buys.
 
-use super::Job;
+use super::TeamJob;
 use super::cases::Condition;
 use super::cell::Cell;
 use super::coordinators::{BYZANTINE_AGREEMENT, VOTE, Work};
@@ -18,8 +18,10 @@ pub(super) fn of(grid: &Grid<'_>) -> Vec<(Mark, String)> {
         return vec![reason];
     }
     let sentences = match grid.lineup.job {
-        Job::Decision => [of_decision(grid), Vec::from_iter(of_byzantine_agreement(grid))].concat(),
-        Job::SharedState => of_shared_state(grid),
+        TeamJob::Decision => {
+            [of_decision(grid), Vec::from_iter(of_byzantine_agreement(grid))].concat()
+        }
+        TeamJob::SharedState => of_shared_state(grid),
     };
     let mut marked = Vec::from_iter(sentences.into_iter().map(|it| (Mark::Figures, it)));
     if !status(grid).passes() {
@@ -31,8 +33,8 @@ pub(super) fn of(grid: &Grid<'_>) -> Vec<(Mark, String)> {
 /// Synod has chosen the designs, so one that works is enough. None may violate a guarantee within its fault model.
 pub(super) fn status(grid: &Grid<'_>) -> Status {
     let has_answer = match grid.lineup.job {
-        Job::Decision => cheapest(grid, &candidates(grid), &grid.conditions[..1]).is_some(),
-        Job::SharedState => grid.rows.iter().any(keeps_updates),
+        TeamJob::Decision => cheapest(grid, &candidates(grid), &grid.conditions[..1]).is_some(),
+        TeamJob::SharedState => grid.rows.iter().any(keeps_updates),
     };
     let of_runs = grid.status();
     if has_answer || !of_runs.passes() { of_runs } else { Status::Missed }

@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
 use sim_core::time::Duration;
 
-use super::Job;
+use super::TeamJob;
 use super::coordinators::{Coordinator, RAFT, SINGLE, Work};
 use super::lineup::Lineup;
 use crate::base::diagnostic::clean;
@@ -23,14 +23,14 @@ pub(super) enum Condition {
 }
 
 /// One configuration of a condition.
-pub(super) struct Case {
+pub(super) struct ConditionCase {
     /// The name of the agent or the provider that the fault hits.
     pub(super) target: Option<String>,
     pub(super) strategy: Option<String>,
     pub(super) settings: Vec<(String, Json)>,
 }
 
-impl Case {
+impl ConditionCase {
     pub(super) fn label(&self) -> String {
         match (&self.target, &self.strategy) {
             (Some(target), Some(strategy)) => format!("{target} ({strategy})"),
@@ -71,9 +71,9 @@ impl Condition {
 
     /// A decision has its fault from the start. Shared state gets it after a third of the work. A partition or an outage
     /// then ends after another third, since copies that stay apart have no final value.
-    pub(super) fn cases(self, coordinator: &Coordinator, lineup: &Lineup) -> Vec<Case> {
+    pub(super) fn cases(self, coordinator: &Coordinator, lineup: &Lineup) -> Vec<ConditionCase> {
         let third = Duration::from_nanos(lineup.work_time().as_nanos() / 3);
-        let length = (lineup.job == Job::SharedState).then_some(third);
+        let length = (lineup.job == TeamJob::SharedState).then_some(third);
         let setting = |path: &str, value: Json| (path.to_owned(), value);
         let of_agent = |agent: NodeId, kind: &str, strategy: Option<&String>| {
             let mut fault =
@@ -89,7 +89,11 @@ impl Condition {
                 (coordinator.mechanism == RAFT)
                     .then(|| setting(key::FIRST_LEADER.path, json!(agent.0))),
             );
-            Case { target: Some(lineup.name(agent)), strategy: strategy.cloned(), settings }
+            ConditionCase {
+                target: Some(lineup.name(agent)),
+                strategy: strategy.cloned(),
+                settings,
+            }
         };
 
         let agents: Vec<NodeId> = match (&coordinator.found, coordinator.work) {
@@ -104,7 +108,7 @@ impl Condition {
         };
         let mut cases = Vec::new();
         match self {
-            Self::NoFault => cases.push(Case {
+            Self::NoFault => cases.push(ConditionCase {
                 target: None,
                 strategy: None,
                 settings: vec![setting("fault", json!([]))],
@@ -131,7 +135,11 @@ impl Condition {
                     for path in [key::DOWN_AT.path, key::DOWN_FOR.path] {
                         settings.extend(length.map(|time| setting(path, json!(time))));
                     }
-                    cases.push(Case { target: Some(clean(provider)), strategy: None, settings });
+                    cases.push(ConditionCase {
+                        target: Some(clean(provider)),
+                        strategy: None,
+                        settings,
+                    });
                 }
             }
         }

@@ -2,8 +2,8 @@
 
 use sim_core::checker::Class;
 
-use super::Job;
-use super::cases::{Case, Condition};
+use super::TeamJob;
+use super::cases::{Condition, ConditionCase};
 use super::lineup::Lineup;
 use super::measures::{self, CORRECT, OUTCOMES, SPLIT, UNDECIDED, WRONG};
 use crate::base::status::Status;
@@ -17,7 +17,7 @@ const NONE: Figure = Figure::Missing("–");
 
 pub(super) struct Cell<'a> {
     /// The worst case, and its result.
-    pub(super) case: &'a Case,
+    pub(super) case: &'a ConditionCase,
     pub(super) result: &'a PointResult<'a>,
     /// Its shares of the four outcomes of a decision, or that of the updates that were kept.
     pub(super) shares: Vec<Figure>,
@@ -25,7 +25,7 @@ pub(super) struct Cell<'a> {
     pub(super) time: Figure,
     pub(super) cost: Figure,
     /// All cases whose fault had an effect.
-    tried: Vec<(&'a PointResult<'a>, &'a Case)>,
+    tried: Vec<(&'a PointResult<'a>, &'a ConditionCase)>,
     /// The runs in which honest agents decided differently, or state was corrupted.
     pub(super) unsafe_runs: u64,
     /// The fewest agents that got no update through in a run. In a single run, that may be chance.
@@ -38,18 +38,18 @@ fn mean(result: &PointResult<'_>, measure: &str) -> Option<f64> {
     result.figure(measure, Stat::Mean).value()
 }
 
-fn unsafe_runs(result: &PointResult<'_>, job: Job) -> u64 {
+fn unsafe_runs(result: &PointResult<'_>, job: TeamJob) -> u64 {
     match job {
-        Job::Decision => result.hits(SPLIT),
-        Job::SharedState => result.violations(Class::Safety).0.hits,
+        TeamJob::Decision => result.hits(SPLIT),
+        TeamJob::SharedState => result.violations(Class::Safety).0.hits,
     }
 }
 
 /// Orders the cases of a condition. A liar is judged by the damage that it does, and any other fault by the correct
 /// results that it costs: a crash that blocks every decision causes no wrong one.
-fn badness(result: &PointResult<'_>, condition: Condition, job: Job) -> impl Ord + use<> {
+fn badness(result: &PointResult<'_>, condition: Condition, job: TeamJob) -> impl Ord + use<> {
     let failure = Some(result.status).filter(|status| !status.passes());
-    let is_corrupted = job == Job::SharedState && unsafe_runs(result, job) > 0;
+    let is_corrupted = job == TeamJob::SharedState && unsafe_runs(result, job) > 0;
     let missed =
         if condition == Condition::Liar { 0.0 } else { 1.0 - mean(result, CORRECT).unwrap_or(0.0) };
     let damage = Damage::new([WRONG, UNDECIDED, SPLIT].map(|outcome| result.hits(outcome)));
@@ -59,7 +59,7 @@ fn badness(result: &PointResult<'_>, condition: Condition, job: Job) -> impl Ord
 
 /// The time and the cost of a decision, or of an update that was kept.
 fn effort(result: &PointResult<'_>, lineup: &Lineup) -> [Figure; 2] {
-    if lineup.job == Job::Decision {
+    if lineup.job == TeamJob::Decision {
         return [
             result.figure(measures::TIME, Stat::P50),
             result.figure(measures::COST, Stat::Mean),
@@ -79,7 +79,7 @@ fn higher(one: Figure, other: Figure) -> Figure {
 impl<'a> Cell<'a> {
     pub(super) fn of(
         group: &'a GroupResult<'a>,
-        cases: &'a [Case],
+        cases: &'a [ConditionCase],
         condition: Condition,
         lineup: &Lineup,
     ) -> Self {
@@ -93,7 +93,7 @@ impl<'a> Cell<'a> {
         let &(result, case) = worst.expect("a condition has a case");
 
         let tolerates_liars = Tolerance::of(&result.point.simulation.contract()).byzantine > 0;
-        let outcomes = if job == Job::Decision { &OUTCOMES[..] } else { &[CORRECT] };
+        let outcomes = if job == TeamJob::Decision { &OUTCOMES[..] } else { &[CORRECT] };
         let mut cell = Self {
             case,
             result,
@@ -122,14 +122,14 @@ impl<'a> Cell<'a> {
         cell
     }
 
-    fn lack_of_figures(&self, job: Job) -> Option<&'static str> {
+    fn lack_of_figures(&self, job: TeamJob) -> Option<&'static str> {
         match job {
             _ if self.result.is_idle() => Some("no effect"),
             _ if !self.result.status.passes() => Some(self.result.status.word()),
-            Job::Decision => None,
+            TeamJob::Decision => None,
             // What was counted before a violation, or among forged values, says nothing of the state.
-            Job::SharedState if self.unsafe_runs > 0 => Some("corrupted"),
-            Job::SharedState => self.is_undefended.then_some("no defence"),
+            TeamJob::SharedState if self.unsafe_runs > 0 => Some("corrupted"),
+            TeamJob::SharedState => self.is_undefended.then_some("no defence"),
         }
     }
 
@@ -147,7 +147,7 @@ impl<'a> Cell<'a> {
     }
 
     /// The case in which an outcome is most frequent, and its share there.
-    pub(super) fn peak(&self, outcome: &str) -> (&'a PointResult<'a>, &'a Case, Figure) {
+    pub(super) fn peak(&self, outcome: &str) -> (&'a PointResult<'a>, &'a ConditionCase, Figure) {
         let peak = self.tried.iter().rev().max_by_key(|(result, _)| result.hits(outcome));
         let &(result, case) = peak.expect("a condition has a case");
         (result, case, result.figure(outcome, Stat::Mean))

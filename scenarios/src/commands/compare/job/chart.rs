@@ -4,7 +4,7 @@ use reports::plot::summary::{Measure, Row, Summary, Value};
 
 use super::cell::Cell;
 use super::grid::{Grid, SHARE, TIME, in_unit, share};
-use super::{Job, advice, screen};
+use super::{TeamJob, advice, screen};
 use crate::study::figure::Figure;
 
 pub(super) fn of(grid: &Grid<'_>) -> Summary {
@@ -56,7 +56,7 @@ fn measure(
 }
 
 fn outcomes(grid: &Grid<'_>, cells: &[&Cell<'_>]) -> Measure {
-    let (names, is_stacked) = (grid.outcomes(), grid.lineup.job == Job::Decision);
+    let (names, is_stacked) = (grid.outcomes(), grid.lineup.job == TeamJob::Decision);
     let mut outcomes =
         measure([if is_stacked { "outcome" } else { &names[0] }, SHARE], cells, |cell| {
             cell.shares[0]

@@ -4,10 +4,10 @@ use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
 use sim_core::time::DurationRange;
 
-use super::Job;
+use super::TeamJob;
 use super::design::Design;
 use super::lineup::Lineup;
-use super::search::{Found, Frontier};
+use super::search::{Frontier, ScoredDesign};
 use crate::base::key;
 use crate::study::figure::RUNS_TO_RANK;
 use crate::team::panel::RULE;
@@ -37,7 +37,7 @@ pub(super) struct Coordinator {
     pub(super) work: Work,
     /// The settings that make the mechanism this coordinator. A later one replaces an earlier one.
     pub(super) settings: Vec<(String, Json)>,
-    pub(super) found: Option<Found>,
+    pub(super) found: Option<ScoredDesign>,
     /// The runs that each of its cases gets at most, unless the user sets the seeds.
     pub(super) most_runs: u64,
 }
@@ -70,8 +70,8 @@ impl Coordinator {
 /// From the simplest coordinator to the most elaborate one.
 pub(super) fn all(lineup: &Lineup, frontier: Option<&Frontier>) -> Vec<Coordinator> {
     let mut all = match lineup.job {
-        Job::Decision => of_decision(lineup),
-        Job::SharedState => of_shared_state(lineup),
+        TeamJob::Decision => of_decision(lineup),
+        TeamJob::SharedState => of_shared_state(lineup),
     };
     all.extend(frontier.map(|it| of_frontier(lineup, it)).unwrap_or_default());
     all
@@ -87,7 +87,8 @@ fn of_frontier(lineup: &Lineup, frontier: &Frontier) -> Vec<Coordinator> {
     let mut all = Vec::new();
     for (place, found) in new.iter().enumerate() {
         let (design, kind) = (&found.design, found.design.kind());
-        let of_kind = |some: &[&Found]| some.iter().filter(|it| it.design.kind() == kind).count();
+        let of_kind =
+            |some: &[&ScoredDesign]| some.iter().filter(|it| it.design.kind() == kind).count();
         let name = match of_kind(&new) {
             1 => kind.to_owned(),
             _ => format!("{kind} {}", of_kind(&new[..=place])),

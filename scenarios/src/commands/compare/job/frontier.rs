@@ -4,11 +4,11 @@ use serde_json::{Value as Json, json};
 
 use super::grid::Grid;
 use super::lineup::Lineup;
-use super::search::{Found, Frontier, Survives};
+use super::search::{Frontier, ScoredDesign, Survives};
 use crate::base::diagnostic::quoted;
 
 /// The 95 % confidence interval of the share that a design gets right.
-fn interval(frontier: &Frontier, found: &Found) -> [f64; 2] {
+fn interval(frontier: &Frontier, found: &ScoredDesign) -> [f64; 2] {
     let total = frontier.questions[1] as u64;
     let hits = (found.score.right * total as f64).round() as u64;
     let ends = reports::stats::Proportion { hits, total }.interval();
@@ -16,7 +16,7 @@ fn interval(frontier: &Frontier, found: &Found) -> [f64; 2] {
 }
 
 /// The faults that a design survives by the calculation, in the names of the conditions.
-fn survived(lineup: &Lineup, found: &Found) -> Vec<&'static str> {
+fn survived(lineup: &Lineup, found: &ScoredDesign) -> Vec<&'static str> {
     let mut names = Vec::new();
     if found.survives >= Survives::Crash {
         names.extend(["crash", "partition"]);
@@ -30,7 +30,7 @@ fn survived(lineup: &Lineup, found: &Found) -> Vec<&'static str> {
 }
 
 /// The weights of all agents in a design that has any.
-pub(super) fn weights(frontier: &Frontier, found: &Found) -> Option<Vec<u32>> {
+pub(super) fn weights(frontier: &Frontier, found: &ScoredDesign) -> Option<Vec<u32>> {
     found.design.is_weighted.then(|| frontier.weights.clone())
 }
 
@@ -113,12 +113,12 @@ pub(super) fn chart(grid: &Grid<'_>) -> Option<reports::plot::summary::Summary> 
     const USUAL: usize = 4;
 
     let (lineup, frontier) = (grid.lineup, grid.frontier?);
-    let is_beaten = |own: &Found| {
+    let is_beaten = |own: &ScoredDesign| {
         // A fallback stands for its first agent, which has the same figures.
-        let merit = |it: &Found| (it.score.right, it.survives);
+        let merit = |it: &ScoredDesign| (it.score.right, it.survives);
         frontier.all.iter().any(|it| it.score.cost <= own.score.cost && merit(it) > merit(own))
     };
-    let is_picked = |own: &Found| frontier.picks.iter().any(|it| it.design == own.design);
+    let is_picked = |own: &ScoredDesign| frontier.picks.iter().any(|it| it.design == own.design);
     let others = Vec::from_iter(frontier.all.iter().filter(|it| !is_picked(it) && !is_beaten(it)));
     let others = others.iter().copied().step_by(others.len().div_ceil(MOST_OTHERS).max(1));
 

@@ -2,8 +2,8 @@
 
 use serde_json::{Value as Json, json};
 
-use super::Job;
-use super::cases::{Case, Condition};
+use super::TeamJob;
+use super::cases::{Condition, ConditionCase};
 use super::cell::Cell;
 use super::coordinators::Coordinator;
 use super::design::Design;
@@ -70,7 +70,7 @@ impl<'a> Grid<'a> {
     pub(super) fn new(
         (lineup, frontier): (&'a Lineup, Option<&'a Frontier>),
         coordinators: &'a [Coordinator],
-        cases: &'a [Vec<Case>],
+        cases: &'a [Vec<ConditionCase>],
         results: &'a [Results<'a>],
     ) -> Self {
         let conditions = Condition::all(lineup);
@@ -109,7 +109,7 @@ impl<'a> Grid<'a> {
     /// The names of the shares of a cell.
     pub(super) fn outcomes(&self) -> Vec<String> {
         let (correct, wrong) = match (self.lineup.job, self.lineup.favourite()) {
-            (Job::SharedState, _) => return vec!["updates kept".to_owned()],
+            (TeamJob::SharedState, _) => return vec!["updates kept".to_owned()],
             _ if self.lineup.has_truth() => ("right".to_owned(), "wrong"),
             (_, Some((_, option))) => (option, "other"),
             (_, None) => ("decided".to_owned(), "other"),

@@ -6,7 +6,7 @@ use sim_core::id::NodeId;
 use sim_core::rng::Ratio;
 use sim_core::time::Duration;
 
-use super::{HELP, Job, load};
+use super::{HELP, TeamJob, load};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::edit::Edits;
 use crate::base::error::Error;
@@ -48,7 +48,7 @@ const VIEWS: [&str; 8] = [
 ];
 
 pub(super) struct Lineup {
-    pub(super) job: Job,
+    pub(super) job: TeamJob,
     pub(super) team: Team,
     /// What all coordinators share of the user's settings, and of those that were assumed.
     pub(super) edits: Edits,
@@ -70,7 +70,7 @@ pub(super) struct Lineup {
 }
 
 impl Lineup {
-    pub(super) fn read(job: Job, edits: &Edits, written: &Written) -> Result<Self, Error> {
+    pub(super) fn read(job: TeamJob, edits: &Edits, written: &Written) -> Result<Self, Error> {
         let (_, mechanism) = JOBS[job as usize];
         let (default, mut edits) = (CommandDefault::new, edits.clone());
         if written.has(key::ANSWERS.path) {
@@ -110,7 +110,7 @@ impl Lineup {
         defaults.extend(table.is_none_or(|it| it.nanos.is_empty()).then(thinking));
         defaults
             .extend((!has_price && !has_tokens).then(|| default(key::TOKENS.path, json!([1]), "")));
-        if job == Job::Decision {
+        if job == TeamJob::Decision {
             let words = "each agent is right in 80 %";
             defaults
                 .push(default(key::TRUTH_COMPETENCE.path, json!(["80%"]), words).unless(&VIEWS));
@@ -128,8 +128,8 @@ impl Lineup {
 
         let strategies = match (written.value(STRATEGY), job) {
             (Some(own), _) => vec![text(&own)],
-            (None, Job::Decision) => KINDS.map(|(strategy, _)| strategy.to_owned()).into(),
-            (None, Job::SharedState) => vec!["equivocate".to_owned()],
+            (None, TeamJob::Decision) => KINDS.map(|(strategy, _)| strategy.to_owned()).into(),
+            (None, TeamJob::SharedState) => vec!["equivocate".to_owned()],
         };
         let options = match &team.answers {
             Some(answers) => answers.table().texts.len(),
@@ -166,7 +166,9 @@ impl Lineup {
         let graded = (0..table.questions.len()).filter(|it| table.truths[*it].is_some());
         let (choosing, scoring): (Vec<usize>, Vec<usize>) =
             graded.partition(|question| is_for_choosing(table, *question));
-        if self.job != Job::Decision || choosing.len().min(scoring.len()) < RUNS_TO_RANK as usize {
+        if self.job != TeamJob::Decision
+            || choosing.len().min(scoring.len()) < RUNS_TO_RANK as usize
+        {
             return;
         }
 
@@ -196,7 +198,7 @@ impl Lineup {
     pub(super) fn why_no_search(&self) -> Option<String> {
         let document = self.point.document();
         let is_set = |key: &&str| document.at(&format!("workload.{key}")).is_some();
-        if self.job != Job::Decision || !self.has_truth() {
+        if self.job != TeamJob::Decision || !self.has_truth() {
             None
         } else if let Some(key) =
             ["always", "conduct", "deviants", "default", "grades"].into_iter().find(is_set)
@@ -209,7 +211,7 @@ impl Lineup {
     }
 
     pub(super) fn can_be_searched(&self) -> bool {
-        self.job == Job::Decision && self.has_truth() && self.why_no_search().is_none()
+        self.job == TeamJob::Decision && self.has_truth() && self.why_no_search().is_none()
     }
 
     /// By agent: the first one that differs from it only in its name.
@@ -228,7 +230,7 @@ impl Lineup {
     /// The agents that faults hit in a coordinator of the whole team: one of each kind, or of many kinds the best one.
     pub(super) fn victims(&self) -> Vec<NodeId> {
         let kinds = self.team.kinds();
-        if kinds.len() > MOST_KINDS && self.job == Job::Decision {
+        if kinds.len() > MOST_KINDS && self.job == TeamJob::Decision {
             return self.team.by_rank()[..1].to_vec();
         }
         kinds.into_iter().map(|place| NodeId(place as u32)).collect()
@@ -338,7 +340,7 @@ impl Lineup {
     /// The runs of each cell. One decision is a single sample, and a run of shared state has many updates.
     pub(super) fn runs(&self) -> u64 {
         match (self.job, &self.team.answers) {
-            (Job::SharedState, _) => 40,
+            (TeamJob::SharedState, _) => 40,
             (_, Some(answers)) => answers.table().questions.len() as u64,
             _ if self.has_truth() => 1_000,
             _ => 100,

@@ -4,7 +4,7 @@ use protocols::problem::decision::{AGREEMENT, DECIDED_OPTION, FALSE_APPROVAL, FA
 use protocols::problem::step::{AGENT_UPDATES, LOST_UPDATES, STARVED_AGENTS};
 use sim_core::outcome::{Outcome, Verdict};
 
-use super::Job;
+use super::TeamJob;
 use super::lineup::Lineup;
 use crate::findings::samples::value;
 use crate::findings::table::DECIDED_NODES;
@@ -45,7 +45,7 @@ impl Observer for Measures<'_> {
         let or_zero = |name: &str| value(outcome, name).unwrap_or_default();
         let mut all = vec![(COST, or_zero(self.lineup.cost[0]))];
 
-        if self.lineup.job == Job::SharedState {
+        if self.lineup.job == TeamJob::SharedState {
             let (updates, share) = (or_zero(AGENT_UPDATES), 1.0 - or_zero(LOST_UPDATES));
             all.extend([(STARVED, or_zero(STARVED_AGENTS)), (KEPT, updates * share)]);
             all.extend((updates > 0.0).then_some((CORRECT, share)));

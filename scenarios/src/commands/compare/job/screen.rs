@@ -6,7 +6,7 @@ use sim_core::time::Duration;
 use super::cases::Condition;
 use super::grid::{Column, Grid, TIME, in_unit, share};
 use super::measures::{SPLIT, WRONG};
-use super::{Job, advice};
+use super::{TeamJob, advice};
 use crate::base::diagnostic::clean;
 use crate::base::key;
 use crate::base::lists::grouped;
@@ -38,7 +38,7 @@ pub(super) fn of(grid: &Grid<'_>) -> Screen {
 
     let mut notes = super::frontier::notes(grid);
     notes.extend(columns.iter().filter_map(|column| worst_cases(grid, column)));
-    notes.extend(if grid.lineup.job == Job::Decision {
+    notes.extend(if grid.lineup.job == TeamJob::Decision {
         [hidden_harm(grid), of_decision(grid)].concat()
     } else {
         of_shared_state(grid)
@@ -70,8 +70,8 @@ pub(super) fn setup(grid: &Grid<'_>) -> String {
         _ => String::new(),
     };
     let job = match lineup.job {
-        Job::Decision => "one decision".to_owned(),
-        Job::SharedState => format!("one shared value, for {}", time(lineup.work_time())),
+        TeamJob::Decision => "one decision".to_owned(),
+        TeamJob::SharedState => format!("one shared value, for {}", time(lineup.work_time())),
     };
     let runs = if lineup.team.answers.is_some() { "questions" } else { "seeds" };
     format!("{job} · {} agents{listed} · {} {runs}", lineup.size(), grid.runs())
@@ -111,7 +111,7 @@ fn worst_cases(grid: &Grid<'_>, column: &Column) -> Option<String> {
     };
 
     let mut worst = Vec::new();
-    for row in grid.rows.iter().filter(|_| grid.lineup.job == Job::Decision) {
+    for row in grid.rows.iter().filter(|_| grid.lineup.job == TeamJob::Decision) {
         let case = row.cells[column.place].case;
         let words = match (
             case.strategy.as_deref().map(in_words),
@@ -271,7 +271,7 @@ pub(super) fn assumed(grid: &Grid<'_>) -> Vec<String> {
     let mut assumed = lineup.assumed.clone();
 
     assumed.extend(lineup.point.get(key::TRUTH).map(|_| format!("{} options", lineup.options)));
-    if lineup.job == Job::Decision && lineup.team.providers().is_empty() {
+    if lineup.job == TeamJob::Decision && lineup.team.providers().is_empty() {
         assumed.push("no provider fails (provider=a,a,b tries that)".to_owned());
     }
     assumed.extend(

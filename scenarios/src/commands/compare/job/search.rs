@@ -49,7 +49,7 @@ const LEVELS: [Survives; 4] =
 
 /// A design on a frontier, with its score on the questions that had no part in its choice.
 #[derive(Clone)]
-pub(super) struct Found {
+pub(super) struct ScoredDesign {
     pub(super) design: Design,
     pub(super) score: Score,
     pub(super) survives: Survives,
@@ -57,7 +57,7 @@ pub(super) struct Found {
     weakest: [NodeId; 2],
 }
 
-impl Found {
+impl ScoredDesign {
     /// The agents that lie or are lost in its runs: the one that matters most, and one whose fault makes it ask the most.
     pub(super) fn victims(&self, lie: bool) -> Vec<NodeId> {
         let (weakest, first) = (self.weakest[usize::from(lie)], &self.design.groups[0]);
@@ -68,9 +68,9 @@ impl Found {
 
 pub(super) struct Frontier {
     /// The best designs for their cost, also among those that survive each kind of fault. The cheapest comes first.
-    pub(super) all: Vec<Found>,
+    pub(super) all: Vec<ScoredDesign>,
     /// Those of them that get a row.
-    pub(super) picks: Vec<Found>,
+    pub(super) picks: Vec<ScoredDesign>,
     /// By agent: the weight of its answer in a weighted design.
     pub(super) weights: Vec<u32>,
     pub(super) tried: usize,
@@ -116,7 +116,7 @@ pub(super) fn frontier(lineup: &Lineup) -> Option<Frontier> {
     let fronts = if is_exhaustive { search.exhaust(&pool) } else { search.climb(&pool) };
 
     let held_out = Questions::of(lineup, &pool, &scoring);
-    let mut report = |design: &Design| Found {
+    let mut report = |design: &Design| ScoredDesign {
         design: design.clone(),
         score: held_out.score(design, &search.weights, &Fault::None),
         survives: search.survives(design),

@@ -34,7 +34,7 @@ pub(in crate::load::draft) fn fit_example(
     let Some(parts) = take(root, ADAPT) else { return Vec::new() };
     let Some(template) = take(root, TEMPLATE) else { return Vec::new() };
     let parts: Vec<Part> = parts.settings.read().unwrap_or_default();
-    let mut case = Case(root, dropped);
+    let mut case = Fitting(root, dropped);
     if parts.contains(&Part::Times) {
         case.fit_duration();
         match entry.problem {
@@ -59,9 +59,9 @@ pub(in crate::load::draft) fn fit_example(
 }
 
 /// The document of a point, in which the example's values have no place, and what was removed from it.
-struct Case<'a>(&'a mut Settings, &'a mut Vec<Dropped>);
+struct Fitting<'a>(&'a mut Settings, &'a mut Vec<Dropped>);
 
-impl Case<'_> {
+impl Fitting<'_> {
     fn read<T: serde::de::DeserializeOwned>(&self, path: &str) -> Option<T> {
         self.0.at(path)?.read().ok()
     }
