@@ -25,6 +25,20 @@ pub struct Lanes {
     pub is_service: bool,
     /// The time within which a request is to be answered, such as "500 ms".
     pub deadline: String,
+    /// The data of the picture. Spans are rounded to cells, so they are only for drawing. Earlier releases stored none.
+    #[serde(default)]
+    pub stretches: Vec<Stretch>,
+}
+
+/// One state of a node or of progress, with the times of the run.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Stretch {
+    /// The node, or the measure of progress.
+    pub lane: String,
+    /// Its start and its end within the window, in nanoseconds.
+    pub times: [u64; 2],
+    /// The state in words; may be empty.
+    pub label: String,
 }
 
 /// A named row.

@@ -72,8 +72,9 @@ pub struct Requests {
     pub violation: Option<(f64, String)>,
 }
 
+/// The times of a run are whole nanoseconds, so any further digits come from the subtraction.
 fn latency_ms([from, to]: [f64; 2]) -> f64 {
-    (to - from) * 1e3
+    ((to - from) * 1e9).round() / 1e6
 }
 
 impl Requests {

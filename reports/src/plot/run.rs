@@ -94,19 +94,27 @@ fn description(lanes: &Lanes) -> String {
 }
 
 fn slice(lanes: &Lanes) -> String {
-    let mut rows = Vec::new();
-    for lane in all(lanes) {
-        for span in &lane.spans {
-            rows.push((lane, span, [span.from, span.to].map(|cell| seconds(lanes, cell))));
+    let mut rows: Vec<(&str, &str, [f64; 2])> = Vec::new();
+    for stretch in &lanes.stretches {
+        let times = stretch.times.map(|nanos| nanos as f64 / 1e9);
+        rows.push((stretch.lane.as_str(), stretch.label.as_str(), times));
+    }
+    // The folder of an earlier release has only the cells.
+    if rows.is_empty() {
+        for lane in all(lanes) {
+            for span in &lane.spans {
+                let times = [span.from, span.to].map(|cell| seconds(lanes, cell));
+                rows.push((lane.name.as_str(), span.label.as_str(), times));
+            }
         }
     }
     CsvText::table(
         rows.into_iter(),
         &[
-            ("lane", |(lane, ..)| Cell::text(&lane.name)),
+            ("lane", |(lane, ..)| Cell::text(lane)),
             ("t_s", |(.., times)| Cell::number(times[0])),
             ("until_s", |(.., times)| Cell::number(times[1])),
-            ("state", |(_, span, _)| Cell::text(&span.label)),
+            ("state", |(_, state, _)| Cell::text(state)),
         ],
     )
 }

@@ -80,7 +80,7 @@ fn write_sentences(opening: &Screen, page: &mut Writer) {
 
 /// The requests of a run, for their picture.
 pub(crate) fn requests(point: &Point, outcome: &Outcome, service: &ServiceRecord) -> Requests {
-    let seconds = |time: Time| time.as_millis_f64() / 1e3;
+    let seconds = |time: Time| time.as_nanos() as f64 / 1e9;
     let mut requests = Requests::default();
     for wait in &service.waits {
         let drawn = match wait.outcome {

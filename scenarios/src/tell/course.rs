@@ -5,6 +5,8 @@ mod nodes;
 mod served;
 mod progress;
 mod grid;
+#[cfg(feature = "charts")]
+mod exact;
 
 #[cfg(feature = "charts")]
 use records::aggregate::{fault_delay, slice_ns};
@@ -227,12 +229,14 @@ impl Course {
             violation: violation.map(|(at, property)| (seconds(at), property.to_owned())),
             is_service: self.is_service,
             deadline: self.deadline.clone(),
+            stretches: Vec::new(),
         }
     }
 
     /// The same for a chart, whose title is the violation of a guarantee, or else the `outcome`.
     #[cfg(feature = "charts")]
     pub(crate) fn chart(&self, run: &str, outcome: Option<String>, [from, to]: [u64; 2]) -> Lanes {
+        const NODE_LANES: usize = 10;
         let finding = match self.violation {
             Some((_, property)) if self.has_failed => format!("Violation of {property}"),
             _ => match (outcome, self.outages()) {
@@ -240,6 +244,7 @@ impl Course {
                 (outcome, _) => outcome.unwrap_or_else(|| "Nodes and progress".to_owned()),
             },
         };
-        Lanes { finding, ..self.lanes(run, Grid { from, to, cells: 800 }, 10) }
+        let stretches = self.stretches([from, to], NODE_LANES);
+        Lanes { finding, stretches, ..self.lanes(run, Grid { from, to, cells: 800 }, NODE_LANES) }
     }
 }
