@@ -96,14 +96,15 @@ fn told(point: &Point) -> String {
         if seeds.is_empty() {
             continue;
         }
-        let mut part = format!("{} {verdict}", seeds.len());
-        if verdict != Verdict::Pass {
-            let named: Vec<String> = seeds.iter().take(MOST_SEEDS).map(u64::to_string).collect();
-            let more = if seeds.len() > MOST_SEEDS { ", …" } else { "" };
-            let word = if seeds.len() == 1 { "seed" } else { "seeds" };
-            _ = write!(part, " ({word} {}{more})", named.join(", "));
+        // Such a run may still miss a limit, so it is not said to pass.
+        if verdict == Verdict::Pass {
+            parts.push(format!("{} kept the guarantees", seeds.len()));
+            continue;
         }
-        parts.push(part);
+        let named: Vec<String> = seeds.iter().take(MOST_SEEDS).map(u64::to_string).collect();
+        let more = if seeds.len() > MOST_SEEDS { ", …" } else { "" };
+        let word = if seeds.len() == 1 { "seed" } else { "seeds" };
+        parts.push(format!("{} {verdict} ({word} {}{more})", seeds.len(), named.join(", ")));
     }
     parts.join(", ")
 }

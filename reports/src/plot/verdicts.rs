@@ -195,10 +195,12 @@ pub(crate) fn sentence(runs: &Runs) -> Option<String> {
     let mut tally = Tally::default();
     tally.add(runs, point);
     let ([_, word, bound], count) = (tally.lines(), tally.count(tally.headline().1));
-    Some(format!(
-        "The worst verdict is “{word}”, in {count} of {} runs (95 % confidence: {bound}).",
-        tally.total
-    ))
+    // A run with the verdict "pass" may still miss a limit.
+    let opening = match tally.headline().1 {
+        Verdict::Pass => "The guarantees held".to_owned(),
+        _ => format!("The worst verdict is “{word}”,"),
+    };
+    Some(format!("{opening} in {count} of {} runs (95 % confidence: {bound}).", tally.total))
 }
 
 fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {

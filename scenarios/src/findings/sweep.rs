@@ -114,7 +114,7 @@ impl Check<'_> {
         self.claim.is_of_pass() || matches!(self.claim, Claim::Property { holds: true, .. })
     }
 
-    const fn is_broken(&self) -> bool {
+    pub(crate) const fn is_broken(&self) -> bool {
         matches!(self.answer, Answer::Broken(_))
     }
 }

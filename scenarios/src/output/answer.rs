@@ -217,7 +217,10 @@ fn unsaid_guarantees(findings: &Findings<'_>) -> Option<String> {
 fn runs(findings: &Findings<'_>) -> Option<String> {
     let mut sentences = Vec::new();
     if findings.failed.is_empty() && findings.least_passed() > 0 {
-        sentences.push(passed(findings));
+        // Below a missed limit, "0 of 10 failed" would contradict the verdict.
+        if !findings.unmet().is_some_and(Check::is_broken) {
+            sentences.push(passed(findings));
+        }
         let checked = &findings.classes.checked;
         sentences.extend((!checked.is_empty()).then(|| format!("Checked: {}", checked.join(", "))));
     }

@@ -268,8 +268,15 @@ impl Report<'_> {
                 } else {
                     String::new()
                 };
+                let words = match claim {
+                    // "All runs pass" would hold right below a limit that they all miss.
+                    Some(Claim::Sound { waived }) if waived.is_empty() => {
+                        "all runs keep the guarantees".to_owned()
+                    }
+                    _ => without_quotes(&spelled(expected)),
+                };
                 all.push(Expected {
-                    claim: format!("{name}{}", without_quotes(&spelled(expected))),
+                    claim: format!("{name}{words}"),
                     holds,
                     found: found.iter().map(|it| spelled(it)).collect(),
                 });

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use reports::page::View;
 use reports::row::{Point as Row, Runs};
+use sim_core::outcome::Verdict;
 
 use crate::base::error::Error;
 use crate::base::numbers::amount;
@@ -195,7 +196,12 @@ fn view(
     let Some(run) = run.filter(|run| run.outcome.events <= MOST_EVENTS) else { return Ok(None) };
     let (trace, outcome) = (run.excerpt(point)?.trace, run.outcome);
     let document = Run { point, outcome: &outcome, trace: &trace }.document(most);
-    Ok(Some(View { name: format!("{name}, {}", outcome.verdict), note, document }))
+    // A run with the verdict "pass" may still miss a limit.
+    let ending = match outcome.verdict {
+        Verdict::Pass => "guarantees kept",
+        verdict => verdict.word(),
+    };
+    Ok(Some(View { name: format!("{name}, {ending}"), note, document }))
 }
 
 /// How many steps of the next run the page takes.
