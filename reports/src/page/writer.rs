@@ -94,6 +94,15 @@ impl Writer {
         _ = writeln!(self.0, "<pre tabindex=\"0\"><code>{}</code></pre>", escaped(command));
     }
 
+    /// A command that the reader may want to run next, behind what it does. It is not printed.
+    pub fn next_command(&mut self, purpose: &str, command: &str) {
+        let (purpose, command) = (escaped(purpose), escaped(command));
+        _ = writeln!(
+            self.0,
+            "<div class=\"next\"><span>{purpose}</span><pre tabindex=\"0\"><code>{command}</code></pre></div>"
+        );
+    }
+
     /// The text of a file to copy.
     pub fn file(&mut self, text: &str) {
         let lines = Vec::from_iter(text.lines().map(escaped)).join("\n");

@@ -188,11 +188,14 @@ pub(super) fn first_screen(
     (folder, command): (&Folder, &str),
 ) -> Result<Screen, Error> {
     let (screen, table) = screen::sweep::screen(findings, summary, details, extra);
+    let highest = findings.headline.filter(|_| findings.failed.is_empty()).and_then(|it| it.run);
+    let failed = details.0.map(|failure| failure.run);
     let brief = crate::output::brief::Brief {
         screen,
         chart: crate::output::table_chart::of_sweep(findings, &table),
         sensitivity: extra.1.chart(),
         command: command.to_owned(),
+        worst_run: failed.or_else(|| findings.worst_run()).or(highest),
     };
     brief.write(folder.dir()).map(|()| brief.screen)
 }

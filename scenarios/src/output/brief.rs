@@ -32,6 +32,9 @@ pub(crate) struct Brief {
     pub(crate) sensitivity: Sensitivity,
     /// The command that repeats it.
     pub(crate) command: String,
+    /// The run of a sweep that is most worth a look. Earlier releases stored none.
+    #[serde(default)]
+    pub(crate) worst_run: Option<u64>,
 }
 
 /// The pictures of the first part of a page.
@@ -67,6 +70,8 @@ pub(crate) struct Story<'a> {
     pub(crate) caveats: &'a [String],
     /// Failed runs, if the page shows any.
     pub(crate) failures: &'a [View],
+    /// The seed of the worst run, and the command that replays it.
+    pub(crate) worst: Option<(u64, String)>,
 }
 
 /// A text with the names of metrics in words.
@@ -161,11 +166,17 @@ impl Brief {
         let has_mark =
             blocks.iter().any(|it| matches!(it, Block::Sentence(mark, _) if mark != " "));
         let mut caveats: Vec<&String> = story.caveats.iter().collect();
-        // A failure stands right below the sentences of the verdict, and the pictures below that.
+        // The worst run and its failure stand right below the sentences of the verdict, and the pictures below that.
         let mut is_failure_due = true;
         let mut write_failure = |page: &mut Writer| {
+            if !std::mem::take(&mut is_failure_due) {
+                return;
+            }
+            if let Some((seed, command)) = &story.worst {
+                page.next_command(&format!("Replay the worst run, seed {seed}:"), command);
+            }
             let has_cause = blocks.iter().any(|block| matches!(block, Block::Cause(..)));
-            if !std::mem::take(&mut is_failure_due) || !has_cause && story.failures.is_empty() {
+            if !has_cause && story.failures.is_empty() {
                 return;
             }
             page.heading("How did it fail?");

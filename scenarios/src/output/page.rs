@@ -96,11 +96,17 @@ pub(crate) fn write_with(
     (recipe, plan): (&PlanFile, &Plan),
     mut charts: reports::Charts<'_>,
 ) -> Result<(reports::Rendered, PathBuf), Error> {
-    let (viewer, chosen) = (Viewer { dir, plan }, ordinary(plan, charts.runs()));
+    let edits = &recipe.edits();
+    let (viewer, chosen) = (Viewer { dir, plan, edits }, ordinary(plan, charts.runs()));
     let others = || rayon::join(|| charts.write(), || Opening::read(dir, plan, recipe));
     let (views, (rendered, opening)) = viewer.views(&chosen, others)?;
     let (mut rendered, opening) = (rendered?, opening?);
-    let page = Report { dir, plan, runs: charts.runs() }.write(&opening, &rendered, &views)?;
+    let worst = opening.brief.worst_run.filter(|run| *run < plan.runs()).map(|run| {
+        let (point, seed) = plan.locate(run);
+        (seed, viewer.command(point, seed))
+    });
+    let report = Report { dir, plan, runs: charts.runs() };
+    let page = report.write(&opening, &rendered, &views, worst)?;
     let Pictures { run, answer, setup, sensitivity } = opening.pictures;
     rendered.figures.extend([run, answer, setup, sensitivity].into_iter().flatten());
     Ok((rendered, page))
@@ -176,6 +182,7 @@ impl Report<'_> {
         opening: &Opening,
         rendered: &reports::Rendered,
         views: &[View],
+        worst: Option<(u64, String)>,
     ) -> Result<PathBuf, Error> {
         let (Self { dir, runs, plan }, Opening { manifest, brief, pictures }) = (*self, opening);
         let seeds = manifest.seeds.parse().map_err(|error| {
@@ -202,6 +209,7 @@ impl Report<'_> {
             pictures: &pictures,
             caveats: &warnings(manifest),
             failures: if has_failure { views } else { &[] },
+            worst,
         })?;
         let expectations = self.expectations(manifest)?;
         if !expectations.is_empty() {

@@ -7,6 +7,7 @@ use reports::page::View;
 use reports::row::{Point as Row, Runs};
 use sim_core::outcome::Verdict;
 
+use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::numbers::amount;
 use crate::findings::typical;
@@ -19,7 +20,7 @@ use crate::runs::results::ENGINE;
 use crate::runs::run_file::{RunFile, one_point};
 use crate::tell::export::space_time::{MOST_STEPS, Run};
 
-use crate::tell::reproduce::TracedRun;
+use crate::tell::reproduce::{TracedRun, trace_command};
 
 /// Steps of all runs but the first failure: a page that holds many is to stay small, and to be there soon.
 const FEW_STEPS: usize = 100_000;
@@ -86,9 +87,16 @@ pub(crate) fn ordinary(plan: &Plan, runs: &Runs) -> Vec<Chosen> {
 pub(crate) struct Viewer<'a> {
     pub(crate) dir: &'a Path,
     pub(crate) plan: &'a Plan,
+    /// What was laid over its scenarios.
+    pub(crate) edits: &'a Edits,
 }
 
 impl Viewer<'_> {
+    /// The command that replays a run. It names no folder, since whoever was sent the page has none.
+    pub(crate) fn command(&self, point: usize, seed: u64) -> String {
+        trace_command(self.plan.scenario_of(point), &self.plan.points[point], self.edits, seed)
+    }
+
     /// The runs to look at: the failures that were kept, and what they were made of; then these.
     /// Other work is done `beside` them. It begins last, since its small pieces fill the gaps that they leave.
     pub(crate) fn views<T: Send>(
@@ -138,9 +146,10 @@ impl Viewer<'_> {
             .unwrap_or(0);
         let run = at * self.plan.points.len() as u64 + chosen.point as u64;
         let allow = crate::load::permit::flag_for([point]);
-        let command = format!("{} trace . --run {run}{allow}", crate::base::registry::program());
+        let stored = format!("{} trace . --run {run}{allow}", crate::base::registry::program());
+        let command = self.command(chosen.point, chosen.seed);
         let name = format!("{} ({})", chosen.name, Labels::of(&self.plan.points).get(chosen.point));
-        let mut note = format!("In the folder of this page: {command}");
+        let mut note = format!("Replay it: {command} (or, in the folder of this page: {stored})");
         if self.has_changed(run, point, chosen.seed)? {
             note = format!(
                 "This is the run of Synod {ENGINE}, which differs from the stored one. {note}"

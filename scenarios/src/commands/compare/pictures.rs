@@ -83,6 +83,7 @@ pub(super) fn write(
         chart: chart_of(&named),
         sensitivity: extra.chart(),
         command: command.to_owned(),
+        worst_run: None,
     };
     let written = folder(args, &id).and_then(|folder| {
         crate::base::pool::pool(jobs)?

@@ -54,6 +54,7 @@ pub(super) fn write(
         pictures: &pictures,
         caveats: &[],
         failures: &[],
+        worst: None,
     })?;
     own_settings(&grid.plan.points, &mut page);
     page.heading("What was assumed?");

@@ -55,6 +55,7 @@ pub(crate) fn write(
         pictures: &brief.draw(dir, points)?,
         caveats: &[],
         failures: &failures,
+        worst: None,
     })?;
     let method = "All sides ran the same seeds. A side is called better only if the 95 % confidence interval of the \
                   difference, paired by seed, excludes zero after Holm's correction for the number of comparisons. \

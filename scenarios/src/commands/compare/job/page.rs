@@ -66,6 +66,7 @@ fn page(
         pictures: &brief.draw(folder.dir(), &[])?,
         caveats: &[],
         failures: &[],
+        worst: None,
     })?;
     if frontier.is_some()
         && let Some(figure) = reports::save_for_page(folder.dir(), "outcomes", |frame| {
