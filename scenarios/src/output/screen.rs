@@ -128,6 +128,15 @@ impl Screen {
         self.add(Block::Sentence(mark.to_owned(), sentence.to_owned()));
     }
 
+    /// Adds a sentence below the first one with this mark, if there is one.
+    #[cfg(feature = "charts")]
+    pub(crate) fn say_below(&mut self, mark: &str, sentence: String) {
+        let has_mark = |block: &Block| matches!(block, Block::Sentence(own, _) if own == mark);
+        if let Some(at) = self.0.iter().position(has_mark) {
+            self.0.insert(at + 1, Block::Sentence(" ".to_owned(), sentence));
+        }
+    }
+
     /// Puts these reasons for a failure in front of a verdict that is none, or else behind it.
     pub(crate) fn fail_for(&mut self, reasons: &[String]) {
         let Some(Block::Sentence(mark, verdict)) =

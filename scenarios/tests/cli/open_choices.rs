@@ -353,7 +353,7 @@ proptest! {
 fn the_slide_and_the_page_give_the_cause_and_the_settings() {
     let desk = Desk::new("open-page");
     desk.put("k.properties", "default.replication.factor=2\nmin.insync.replicas=2\n");
-    desk.says("review k.properties layouts=a:2 failures=node server_file.voters=3 rto<60s seeds=1 --chart k.svg", 12, "see min.insync.replicas");
+    desk.says("review k.properties layouts=a:2 failures=node server_file.voters=3 rto<60s seeds=1 --chart k.svg", 12, "to change that, set min.insync.replicas");
 
     let (slide, page) = (desk.text("k.svg"), desk.text("results/review/report.html"));
     assert!(

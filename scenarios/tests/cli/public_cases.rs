@@ -11,7 +11,7 @@ fn says(words: &str, code: i32, part: &str) {
 #[test]
 fn patroni_promotes_no_replica_that_is_too_far_behind() {
     let review = "review patroni layouts=east:3 failures=node rto<60s seeds=1";
-    says(&format!("{review} lag=784MB"), 12, "see maximum_lag_on_failover");
+    says(&format!("{review} lag=784MB"), 12, "to change that, set maximum_lag_on_failover");
     says("patroni crash=leader rto<90s rpo<1h seeds=1 lag=2s", 20, "lag_bytes=");
     says("patroni crash=leader rto<90s rpo<1h seeds=1 lag=2s lag_bytes=200kB", 0, "Limit met");
     says("patroni crash=leader rpo<1s seeds=1 lag=200kB", 20, "the age of the lag");

@@ -282,7 +282,10 @@ fn missing_copies_are_not_called_voters() {
 fn named_zones_belong_to_their_region() {
     let two = review("consul layouts=us-east-1a:3,us-east-1b:2 failures=zone rto<60s seeds=1", 12);
     let reason = two[0]["failures"]["zone"]["reason"].to_string();
-    assert!(reason.contains("2 of 5 voters remain (target: us-east-1a"), "{reason}");
+    assert!(
+        reason.contains("2 of 5 voters remain, and 3 are needed (target: us-east-1a"),
+        "{reason}"
+    );
     if !is_whole_range() {
         return;
     }

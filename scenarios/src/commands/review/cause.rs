@@ -43,7 +43,7 @@ impl Cause {
             Some(_) => "in every run, ".to_owned(),
             None => String::new(),
         };
-        format!("{often}{}; see {}", self.what, self.setting)
+        format!("{often}{}; to change that, set {}", self.what, self.setting)
     }
 
     #[cfg(feature = "charts")]

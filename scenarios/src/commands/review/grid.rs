@@ -118,6 +118,9 @@ pub(super) fn shortfall(lost: LostQuorum, case: &LayoutCase, point: &Point) -> S
     let ([left, size], voters) = (lost.nodes.map(u64::from), point.voters());
     let quorum = point.get(key::VOTER_QUORUM).unwrap_or(0).max(voters.len() as u64 / 2 + 1);
     let needed = point.get(key::MIN_IN_SYNC).unwrap_or(0);
+    // A quorum of some keys, or of weighted votes, is not a number of these nodes.
+    let is_cluster = lost.members(point) == "voters" && lost.nodes[1] == point.cluster().n;
+    let own_quorum = point.simulation.facts().quorum_size.filter(|_| is_cluster);
     let spared = voters.iter().filter(|node| !case.hit.contains(node)).count() as u64;
 
     if !voters.is_empty() && spared < quorum {
@@ -126,6 +129,8 @@ pub(super) fn shortfall(lost: LostQuorum, case: &LayoutCase, point: &Point) -> S
         "no node may take over".to_owned()
     } else if (1..needed).contains(&left) {
         format!("{left} of {size} copies remain, and these settings need {} for a write", needed)
+    } else if let Some(quorum) = own_quorum.filter(|quorum| lost.nodes[0] < *quorum) {
+        format!("{left} of {size} voters remain, and {quorum} are needed")
     } else {
         format!("{left} of {size} {} remain", lost.members(point))
     }

@@ -5,13 +5,16 @@ use std::path::{Path, PathBuf};
 use records::guard::guarded;
 use sim_core::outcome::Verdict;
 
+use super::difference;
 use crate::base::error::Error;
-use crate::findings::compared::Compared;
+use crate::findings::compared::{Compared, FIXED};
+use crate::findings::comparison::{Meaning, Row};
 use crate::load::point::Point;
 use crate::output::brief::{Brief, Story};
+use crate::output::outcome::Mark;
 use crate::output::page::REPORT;
 use crate::output::screen::Block;
-use crate::output::{deployment, views};
+use crate::output::{deployment, effect, views};
 use crate::runs::plan::Plan;
 
 /// The first run with the worst verdict, among the sides that were run: its side, point and seed.
@@ -29,12 +32,29 @@ fn first_failure<'a>(compared: &Compared<'a>, plan: &'a Plan) -> Option<(&'a str
     with(Verdict::Unsafe).or_else(|| with(Verdict::Stalled))
 }
 
+/// By how much the sides differ, where the answer only says which is better.
+fn size_of_difference(compared: &Compared<'_>) -> Option<String> {
+    let headline = compared.headline?;
+    // The differences are those to the first side, and an unsafe side is not ranked.
+    let is_ranked = compared.curves.is_empty() && !compared.standings[0].is_unsafe;
+    if !is_ranked || effect::significant(compared, FIXED).is_none() {
+        return None;
+    }
+    let is_different = |row: &Row| {
+        row.metric == headline.metric && matches!(row.meaning, Meaning::Better | Meaning::Worse)
+    };
+    compared.rows.iter().any(is_different).then(|| difference::sentence(compared, headline))
+}
+
 /// Writes the page and its pictures into `dir`; returns where it is.
 pub(crate) fn write(
     dir: &Path,
     mut brief: Brief,
     (compared, plan): (&Compared<'_>, Option<&Plan>),
 ) -> Result<PathBuf, Error> {
+    if let Some(sentence) = size_of_difference(compared) {
+        brief.screen.say_below(Mark::Figures.symbol(), sentence);
+    }
     let mut failures = Vec::new();
     let failure = plan.and_then(|plan| first_failure(compared, plan));
     if let Some((side, point, seed)) =
