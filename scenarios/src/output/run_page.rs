@@ -33,7 +33,8 @@ pub(crate) fn html(
     let mut page = Writer::new(&subject);
     write_sentences(&opening, &mut page);
 
-    let run = Run { point, outcome, trace: &explained.trace };
+    let answers = super::views::answers(point, outcome, &explained.service);
+    let run = Run { point, outcome, trace: &explained.trace, answers };
     let document = run.with_account(&Account { sentences: Vec::new(), ..account }, MOST_STEPS);
     page.viewer(&[View { name: subject.clone(), note: String::new(), document }]);
 

@@ -5,11 +5,18 @@ use std::path::Path;
 
 use reports::page::View;
 use reports::row::{Point as Row, Runs};
-use sim_core::outcome::Verdict;
+use sim_core::outcome::{Outcome, Verdict};
+use sim_core::service::ServiceRecord;
+use sim_core::time::Time;
 
+use super::screen::story::outage_line;
 use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::numbers::amount;
+use crate::tell::course::{longest_outage, notable_outages};
+use crate::tell::export::space_time::{Answers, Gap, MOST_STEPS, Run};
+use crate::findings::experience::aggregate_of;
+use crate::findings::pictured::ordinary_wait;
 use crate::findings::typical;
 use crate::load::label::Labels;
 use crate::load::point::Point;
@@ -203,14 +210,41 @@ fn view(
     let simulation = point.simulation.as_ref();
     let run = simulation.facts().is_repeatable.then(|| TracedRun::of(point, seed)).transpose()?;
     let Some(run) = run.filter(|run| run.outcome.events <= MOST_EVENTS) else { return Ok(None) };
-    let (trace, outcome) = (run.excerpt(point)?.trace, run.outcome);
-    let document = Run { point, outcome: &outcome, trace: &trace }.document(most);
+    let (explained, outcome) = (run.excerpt(point)?, &run.outcome);
+    let answers = answers(point, outcome, &explained.service);
+    let document = Run { point, outcome, trace: &explained.trace, answers }.document(most);
     // A run with the verdict "pass" may still miss a limit.
     let ending = match outcome.verdict {
         Verdict::Pass => "guarantees kept",
         verdict => verdict.word(),
     };
     Ok(Some(View { name: format!("{name}, {ending}"), note, document }))
+}
+
+/// The lane of answers of a run, with the outages of the terminal's picture. `None` if no client asks a service.
+pub(super) fn answers(point: &Point, outcome: &Outcome, record: &ServiceRecord) -> Option<Answers> {
+    if point.simulation.programs().is_some_and(|programs| !programs.has_clients()) {
+        return None;
+    }
+    let span = record.span?.map(Time::as_nanos);
+    let ordinary = ordinary_wait(point, &aggregate_of(point, outcome))?;
+    let longest = longest_outage(&record.connected, ordinary);
+
+    let mut outages = Vec::new();
+    for outage in notable_outages(&record.connected, ordinary) {
+        outages.push(Gap {
+            times: [outage.from.as_nanos(), outage.to.as_nanos()],
+            failed: outage.failed,
+            line: outage_line(&outage),
+            is_longest: longest == Some(outage),
+        });
+    }
+    let name = match (record.is_state, record.is_of_writes) {
+        (true, _) => "held",
+        (false, true) => "writes",
+        (false, false) => "answers",
+    };
+    Some(Answers { name, span, outages })
 }
 
 /// How many steps of the next run the page takes.

@@ -27,6 +27,8 @@ use served::Served;
 
 pub(crate) use grid::Grid;
 pub(crate) use served::longest as longest_outage;
+#[cfg(feature = "charts")]
+pub(crate) use served::notable as notable_outages;
 
 /// Reads the steps of a run as they are made.
 pub(crate) struct Recorder {

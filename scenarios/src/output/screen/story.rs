@@ -6,6 +6,7 @@ use std::mem::discriminant;
 use sim_core::detail::Detail;
 use sim_core::durability::NO_LOST_WRITE;
 use sim_core::outcome::{Outcome, Verdict};
+use sim_core::service::Outage;
 use sim_core::trace::{Step, StepKind};
 
 use super::{Screen, WIDTH, run, stall};
@@ -217,20 +218,24 @@ fn outcome_lines(point: &Point, outcome: &Outcome, explained: &Explained) -> Vec
     if let Some(outage) =
         ordinary.and_then(|ordinary| longest_outage(&explained.service.connected, ordinary))
     {
-        let [from, to] = [outage.from, outage.to].map(|at| at.as_nanos());
-        let some = if outage.failed < 1.0 { " for some requests" } else { "" };
-        if outage.is_open {
-            add((from, usize::MAX), format!("no answers{some} from here on"));
-        } else {
-            let length = spoken(outage.length().as_millis_f64());
-            add((to, usize::MAX), format!("answers{some} resume after {length}"));
-        }
+        let (at, text) = outage_line(&outage);
+        add((at, usize::MAX), text);
     }
     for breach in outcome.breaches.iter().filter(|it| !outcome.is_promised(it.property)) {
         let text = format!("{}, not guaranteed, is violated: {}", breach.property, breach.witness);
         add((breach.at.as_nanos(), usize::MAX), text);
     }
     lines
+}
+
+/// The line of an outage, behind its time in nanoseconds.
+pub(crate) fn outage_line(outage: &Outage) -> (u64, String) {
+    let some = if outage.failed < 1.0 { " for some requests" } else { "" };
+    if outage.is_open {
+        return (outage.from.as_nanos(), format!("no answers{some} from here on"));
+    }
+    let length = spoken(outage.length().as_millis_f64());
+    (outage.to.as_nanos(), format!("answers{some} resume after {length}"))
 }
 
 fn incident_text(incident: &Incident, place: usize, steps: &[Step]) -> String {

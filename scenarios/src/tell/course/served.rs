@@ -36,7 +36,7 @@ pub(crate) fn longest(side: &Side, ordinary: u64) -> Option<Outage> {
 
 /// The outages that are drawn. Those that are much shorter than the longest would hide it, and so would those within
 /// another.
-fn notable(side: &Side, ordinary: u64) -> Vec<Outage> {
+pub(crate) fn notable(side: &Side, ordinary: u64) -> Vec<Outage> {
     let Some(longest) = longest(side, ordinary) else { return Vec::new() };
     let least = (longest.length().as_nanos() / 4).max(ordinary + 1);
     let mut outages: Vec<Outage> = Vec::new();

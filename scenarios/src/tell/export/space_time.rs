@@ -1,5 +1,8 @@
 //! A run as the space–time diagram of a report reads it: columns of numbers, and each text once.
 
+mod kinds;
+mod operations;
+
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -16,6 +19,7 @@ use sim_core::protocol_event::ProtocolEvent;
 use sim_core::time::Time;
 use sim_core::trace::{NodeState, Step, Trace};
 
+use self::operations::Operation;
 use crate::base::diagnostic::clipped;
 use crate::load::label::with_names;
 use crate::load::point::Point;
@@ -33,6 +37,9 @@ const MOST_OF_WITNESS: usize = 400;
 /// Events whose states are kept: enough to see what led to a violation.
 const MOST_STATES: u64 = 1_500;
 
+/// So many are enough around the last election of a run without a violation.
+const ELECTION_STATES: u64 = 500;
+
 /// Fewer are kept where their words would take more bytes than this, but never fewer than the least.
 const STATE_BYTES: u64 = 32 << 20;
 const LEAST_STATES: u64 = 20;
@@ -45,6 +52,28 @@ pub(crate) struct Run<'a> {
     pub outcome: &'a Outcome,
     /// Everything that happened in it.
     pub trace: &'a Trace,
+    /// `None` unless it is a service.
+    pub answers: Option<Answers>,
+}
+
+/// The lane of what clients got. Times are in nanoseconds.
+#[derive(Serialize)]
+pub(crate) struct Answers {
+    pub name: &'static str,
+    /// From when to when there was something to serve.
+    pub span: [u64; 2],
+    pub outages: Vec<Gap>,
+}
+
+/// An outage in that lane.
+#[derive(Serialize)]
+pub(crate) struct Gap {
+    pub times: [u64; 2],
+    /// The share of the load that was not served.
+    pub failed: f64,
+    /// Its line in the terminal, and the time of that.
+    pub line: (u64, String),
+    pub is_longest: bool,
 }
 
 /// The document. Times are in nanoseconds; those of steps, like the numbers of their events, are
@@ -62,6 +91,10 @@ struct Document<'a> {
     last: i64,
     /// The steps in which programs print, each with its line.
     output: Vec<(usize, &'a str)>,
+    /// Whether the nodes are machines, whose messages are packets and only shown on request.
+    is_machine: bool,
+    operations: Vec<Operation>,
+    answers: Option<&'a Answers>,
     end: u64,
     texts: Vec<Cow<'a, str>>,
     steps: Steps,
@@ -163,15 +196,19 @@ impl Run<'_> {
             let name = Self::fault_name(self.point, &strike.injected);
             (strike.at.as_nanos(), strike.ended.map(Time::as_nanos), name, struck, is_lie)
         });
+        let is_machine = self.point.simulation.programs().is_some();
+        let kinds = kinds::kinds(&steps[shown.clone()], self.point.cluster().n, is_machine);
         let tables = || {
             let mut texts = Texts::default();
             let told = told(steps, &shown, (&lanes, account), &mut texts);
-            (told, columns(&steps[shown.clone()], &lanes, &mut texts), texts)
+            (told, columns(&steps[shown.clone()], &lanes, is_machine, &mut texts), texts)
         };
         // The states come from runs of their own.
-        let states = || self.states(&shown, used.first().map_or(&[], Vec::as_slice), &lanes);
+        let first_used: &[usize] = used.first().map_or(&[], Vec::as_slice);
+        let last_event = account.last_event;
+        let states = || self.states(&shown, (first_used, last_event), &lanes);
         let (states, ((messages, causes), columns, texts)) = rayon::join(states, tables);
-        let is_machine = self.point.simulation.programs().is_some();
+        let cited = operations::cited(self.point, outcome);
         let output = steps[shown.clone()].iter().enumerate();
         let document = Document {
             names: lanes.iter().map(|node| self.short_name(*node)).collect(),
@@ -181,7 +218,10 @@ impl Run<'_> {
             output: output
                 .filter_map(|(at, step)| Some((at, printed(step, is_machine)?)))
                 .collect(),
-            steps: columns,
+            is_machine,
+            operations: operations::operations(&steps[shown.clone()], &cited),
+            answers: self.answers.as_ref(),
+            steps: Steps { kind: kinds, ..columns },
             messages,
             end: outcome.ended.as_nanos().max(steps.last().map_or(0, |step| step.at.as_nanos())),
             faults: faults.collect(),
@@ -219,11 +259,12 @@ impl Run<'_> {
         }
     }
 
-    /// What changed in the nodes around the steps that a checker used, or from the beginning on.
+    /// What changed in the nodes around the steps that a checker used, or else around the last event of the account, or
+    /// from the beginning on.
     fn states(
         &self,
         shown: &Range<usize>,
-        used: &[usize],
+        (used, last_event): (&[usize], Option<u64>),
         lanes: &[NodeId],
     ) -> Vec<(u64, usize, Vec<Change>)> {
         // The state of a program is in its own process.
@@ -236,15 +277,25 @@ impl Run<'_> {
         let event = |place: Option<usize>| place.and_then(|at| steps.get(at)).map(|it| it.event);
         let seen = self.outcome.first_violation().map(|breach| breach.at);
         let seen = seen.map(|seen| steps.partition_point(|step| step.at <= seen).max(1) - 1);
-        let last = event(used.last().copied().or(seen));
+        let violated = event(used.last().copied().or(seen));
+        let last = violated.or(last_event);
         let first = event(Some(shown.start)).unwrap_or(0);
         let of = |events| self.point.simulation.states(self.outcome.seed, events);
         // States grow with a run, so late ones are tried first.
         let count = last.map_or(MOST_STATES, |last| {
             affordable(&of(last.saturating_sub(LEAST_STATES)..last + 1))
         });
-        let from = last.map_or(first, |last| last.saturating_sub(count * 4 / 5));
-        let states = of(from..from + count);
+        let states = of(match (violated, last) {
+            (Some(last), _) => {
+                let from = last.saturating_sub(count * 4 / 5);
+                from..from + count
+            }
+            (None, Some(election)) => {
+                let half = count.min(ELECTION_STATES) / 2;
+                election.saturating_sub(half)..election + half
+            }
+            (None, None) => first..first + count,
+        });
         let mut known: BTreeMap<NodeId, BTreeMap<String, String>> = BTreeMap::new();
         let mut changes = Vec::new();
         for NodeState { event, node, state } in states {
@@ -319,7 +370,13 @@ fn lane(lanes: &[NodeId], node: NodeId) -> usize {
     lanes.binary_search(&node).unwrap_or(0)
 }
 
-fn columns<'a>(steps: &'a [Step], lanes: &[NodeId], texts: &mut Texts<'a>) -> Steps {
+/// All columns but the kinds.
+fn columns<'a>(
+    steps: &'a [Step],
+    lanes: &[NodeId],
+    is_machine: bool,
+    texts: &mut Texts<'a>,
+) -> Steps {
     let (mut columns, mut last) = (Steps::default(), (0, 0));
     for step in steps {
         let now = (step.at.as_nanos(), step.event);
@@ -328,8 +385,11 @@ fn columns<'a>(steps: &'a [Step], lanes: &[NodeId], texts: &mut Texts<'a>) -> St
         last = now;
         columns.cause.push(if step.cause == 0 { 0 } else { step.event - step.cause });
         columns.lane.push(step.node.map_or(-1, |node| lane(lanes, node) as i64));
-        columns.kind.push(step.kind as u8);
-        columns.text.push(texts.place(step.text()));
+        let text = match step.line() {
+            Some(line) if is_machine => Cow::Owned(line.to_string()),
+            _ => step.text(),
+        };
+        columns.text.push(texts.place(text));
     }
     columns
 }
