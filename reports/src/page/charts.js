@@ -1,4 +1,4 @@
-// The charts: series that can be hidden, values under the pointer, the runs of a point, and copies.
+// The charts: series that can be hidden, values under the pointer, the runs of a point, and copies. And the tables.
 (() => {
   const make = (tag, parent, fields) => parent.appendChild(Object.assign(document.createElement(tag), fields));
   // Names of regions as they stand in the names of metrics.
@@ -27,13 +27,19 @@
     return { svg, keys, spots };
   }
 
-  /** The picture as it is seen, at twice its size. */
-  async function png(svg) {
-    const copy = svg.cloneNode(true), style = getComputedStyle(svg), image = new Image();
+  /** The picture as it is seen. */
+  function markup(svg) {
+    const copy = svg.cloneNode(true), style = getComputedStyle(svg);
     copy.querySelector(".ring")?.remove();
-    const text = new XMLSerializer().serializeToString(copy)
+    return new XMLSerializer().serializeToString(copy)
       .replace(/var\((--synod-[\w-]+), #\w+\)/g, (_, name) => style.getPropertyValue(name));
-    image.src = `data:image/svg+xml,${encodeURIComponent(text)}`;
+  }
+  const save = (blob, download) => Object.assign(document.createElement("a"), { href: URL.createObjectURL(blob), download }).click();
+
+  /** The same in pixels, at twice its size. */
+  async function png(svg) {
+    const image = new Image();
+    image.src = `data:image/svg+xml,${encodeURIComponent(markup(svg))}`;
     await image.decode();
     const canvas = new OffscreenCanvas(2 * image.width, 2 * image.height);
     canvas.getContext("2d").drawImage(image, 0, 0, canvas.width, canvas.height);
@@ -71,11 +77,13 @@
         await navigator.clipboard.write([new ClipboardItem({ "image/png": picture })]);
         value.textContent = "Copied.";
       } catch {
-        const href = URL.createObjectURL(await picture);
-        Object.assign(document.createElement("a"), { href, download: "chart.png" }).click();
+        save(await picture, "chart.png");
         value.textContent = "The clipboard is not available; saved as chart.png.";
       }
     };
+    const figure = chart.parentElement, data = figure.querySelector("script.data");
+    make("button", controls, { textContent: "Save as SVG" }).onclick = () => save(new Blob([markup(seen().svg)]), `${figure.id}.svg`);
+    if (data) make("button", controls, { textContent: "Save data" }).onclick = async () => save(await unpack(data).blob(), `${figure.id}.csv`);
 
     const ring = document.createElementNS(pictures[0].svg.namespaceURI, "circle");
     let current;
@@ -119,4 +127,12 @@
     };
   }
   update();
+
+  // A phone shows no scroll bar, so a table that is cut off says so.
+  for (const wide of document.querySelectorAll(".wide")) {
+    const hint = Object.assign(document.createElement("p"), { className: "note more", textContent: "Scroll sideways for more columns →", hidden: true });
+    wide.before(hint);
+    const observer = new ResizeObserver(() => hint.hidden = wide.scrollWidth <= wide.clientWidth + 1);
+    for (const part of [wide, wide.firstElementChild]) observer.observe(part);
+  }
 })();

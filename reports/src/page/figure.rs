@@ -4,13 +4,13 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::PathBuf;
 
-use super::escaped;
+use super::{escaped, packed};
 use crate::cell::plain_text;
 use crate::error::Error;
 use crate::plot::themed;
 use crate::render::{Figure, NARROW};
 
-/// Rows of a chart's data that the page shows; its CSV file has all.
+/// Rows of a chart's data that the page shows. It holds all of them to be saved.
 const MOST_ROWS: usize = 200;
 
 pub(super) fn html(figure: &Figure) -> Result<String, Error> {
@@ -64,7 +64,8 @@ fn heading(column: &str) -> String {
     name.replace('_', " ") + unit
 }
 
-/// The data of a chart as a table that can be opened.
+/// The data of a chart as a table that can be opened, and as a file that can be saved. A page is sent without its folder,
+/// so a link to the file there would lead nowhere.
 fn table(data: &str, name: &str) -> String {
     let mut reader = csv::ReaderBuilder::new().has_headers(false).from_reader(data.as_bytes());
     let rows: Vec<csv::StringRecord> = reader.records().filter_map(Result::ok).collect();
@@ -78,17 +79,20 @@ fn table(data: &str, name: &str) -> String {
          aria-label=\"Data of {name}\"><table>\n<thead><tr>{}</tr></thead>\n<tbody>\n",
         cells(&header.iter().map(heading).collect(), "th scope=\"col\"")
     );
-    for row in rows.iter().take(MOST_ROWS) {
+    // The first rows alone would end before most of what the chart shows.
+    let every = rows.len().div_ceil(MOST_ROWS);
+    for row in rows.iter().step_by(every) {
         _ = writeln!(text, "<tr>{}</tr>", cells(row, "td"));
     }
     text.push_str("</tbody></table></div>\n");
-    if rows.len() > MOST_ROWS {
-        _ = writeln!(
-            text,
-            "<p>The first {MOST_ROWS} of {} rows; the CSV file of the chart has all.</p>",
-            rows.len()
-        );
+    if every > 1 {
+        let count = rows.len();
+        _ = writeln!(text, "<p>One row in {every} is shown. “Save data” has all {count}.</p>");
     }
-    text.push_str("</details>\n");
+    _ = writeln!(
+        text,
+        "</details>\n<script type=\"application/octet-stream\" class=\"data\">{}</script>",
+        packed(data)
+    );
     text
 }

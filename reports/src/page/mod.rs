@@ -9,6 +9,9 @@ mod strip;
 mod viewer;
 mod writer;
 
+use miniz_oxide::deflate::compress_to_vec;
+use records::codec::padded_base64;
+
 use crate::error::Error;
 use crate::plot::label;
 use crate::render::Figure;
@@ -58,6 +61,11 @@ pub struct View {
     pub note: String,
     /// The run, as the script reads it.
     pub document: String,
+}
+
+/// Data as the script unpacks it. It has no letter that means something in HTML.
+fn packed(data: &str) -> String {
+    padded_base64(&compress_to_vec(data.as_bytes(), 3))
 }
 
 /// Text between tags or in quotes.

@@ -1,4 +1,11 @@
 "use strict";
+// The data that an element holds packed: a run, or the rows of a chart.
+function unpack(element) {
+  const letters = atob(element.textContent.trim()), bytes = new Uint8Array(letters.length);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = letters.charCodeAt(i);
+  return new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw")));
+}
+
 // The theme, and the space–time diagram of the runs that the page holds.
 (() => {
   const $ = id => document.getElementById(id);
@@ -45,15 +52,8 @@
   // The reader's place: a time, a step and perhaps a line that no step has. There is none until something is chosen.
   let place = null;
 
-  async function unpack(text) {
-    const letters = atob(text.trim()), bytes = new Uint8Array(letters.length);
-    for (let i = 0; i < bytes.length; i++) bytes[i] = letters.charCodeAt(i);
-    const stream = new Blob([bytes]).stream().pipeThrough(new DecompressionStream("deflate-raw"));
-    return JSON.parse(await new Response(stream).text());
-  }
-
   async function show(which) {
-    const data = await unpack(stored[which].textContent);
+    const data = await unpack(stored[which]).json();
     const { steps, messages } = data, count = steps.time.length;
     const at = new Float64Array(count), event = new Float64Array(count);
     for (let i = 0, time = 0, number = 0; i < count; i++) {

@@ -6,7 +6,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use miniz_oxide::deflate::compress_to_vec;
 use rayon::prelude::*;
 
-use super::{View, escaped};
+use super::{View, escaped, packed};
 
 pub(super) fn html(views: &[View]) -> String {
     let mut page = VIEWER[0].to_owned();
@@ -14,12 +14,12 @@ pub(super) fn html(views: &[View]) -> String {
         _ = writeln!(page, "<option value=\"{place}\">{}</option>", escaped(&view.name));
     }
     page.push_str(VIEWER[1]);
-    let pack = |view: &View| BASE64_STANDARD.encode(compress_to_vec(view.document.as_bytes(), 3));
-    let packed: Vec<String> = views.par_iter().with_max_len(1).map(pack).collect();
-    for (View { note, .. }, packed) in views.iter().zip(packed) {
+    let pack = |view: &View| packed(&view.document);
+    let documents: Vec<String> = views.par_iter().with_max_len(1).map(pack).collect();
+    for (View { note, .. }, document) in views.iter().zip(documents) {
         _ = writeln!(
             page,
-            "<script type=\"application/octet-stream\" class=\"run\" data-note=\"{}\">{packed}</script>",
+            "<script type=\"application/octet-stream\" class=\"run\" data-note=\"{}\">{document}</script>",
             escaped(note)
         );
     }
