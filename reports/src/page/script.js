@@ -31,7 +31,7 @@ function unpack(element) {
   const VERBS = {
     [REQUEST]: "is asked", [DELIVER]: "receives", [LOSE]: "loses", [TIMER]: "timer", [DURABLE]: "is durable",
     [INDICATE]: "answers", [LANDMARK]: "event", [FAULT]: "fault:", [VIOLATION]: "violation:", [REDIRECT]: "redirects",
-    [REPEAT]: "repeats a stored result, which ends no outage:", [REPORT]: "reports", [ROLE]: "becomes",
+    [REPEAT]: "repeats a stored result, which ends no outage:", [REPORT]: "reports", [ROLE]: "announces",
   };
   // Left of the lanes stand their names, above them the whole run and the faults.
   const LEFT = 84, RIGHT = 12, OVERVIEW = 26, FAULTS = 34, TOP = OVERVIEW + FAULTS + 10, BOTTOM = 24;
@@ -157,6 +157,8 @@ function unpack(element) {
     from = Math.max(-run.end * .01, a);
     to = Math.min(run.end * 1.01, b);
     if (to - from < least) from = to - least;
+    // Nothing is drawn after the cursor, so a view beyond it would be empty.
+    if (now < from) now = null;
     draw();
   }
   const whole = () => { now = null; axis = warp([]); view(-run.end * .01, run.end * 1.01); };
@@ -233,7 +235,9 @@ function unpack(element) {
     }
     const all = [...steps].filter(i => i >= 0 && i < run.count).map(step => ({ time: run.at[step], step }));
     for (const { line: [time, line] } of run.answers?.outages ?? []) all.push({ time, step: before(time), line });
-    return all.sort(order);
+    // As in the terminal, the story ends with the violation, unless the reader has gone beyond it.
+    const ends = run.violations.length && run.last >= 0 && !(place?.step > run.last);
+    return all.filter(({ step }) => !ends || step <= run.last).sort(order);
   }
   function advance(direction) {
     const all = stops(), isBeyond = it => place ? order(it, place) * direction > 0 : direction > 0 ? it.time >= from : it.time <= to;
@@ -488,7 +492,7 @@ function unpack(element) {
     const tints = { bad, green, muted, ink };
     if (run.answers) paintAnswers(bottom - ANSWERS / 2, tints, note);
     for (const [name, x0, y0] of names) write(name, x0, y0, ink);
-    stage.dataset.operations = paintOperations(tints, note);
+    paintOperations(tints, note);
     stage.dataset.labels = labels.reverse().filter(it => label(it, write)).length;
     if (run.is_machine) for (const [i, words] of printed.slice(-MOST_LABELS).reverse())
       note(`“${words}”`, run.at[i], [14, 29].map(down => y(run.steps.lane[i]) + down), muted);
@@ -555,7 +559,7 @@ function unpack(element) {
       if (Math.min(x(b), width()) - Math.max(x(a), LEFT) > 50) note(failed < 1 ? " some fail" : " none", a, [middle], bad);
   }
 
-  // The operations of clients, and the writes that disks have lost. Returns how many operations are in view.
+  // The operations of clients, and the writes that disks have lost.
   function paintOperations({ bad, green, muted, ink }, note) {
     const end = it => it.ended === null ? run.end : run.at[it.ended], laneOf = it => y(run.steps.lane[it.asked]);
     const shown = run.operations.filter(it => run.at[it.asked] <= to && end(it) >= from);
@@ -574,7 +578,6 @@ function unpack(element) {
       note(text(i), run.at[i], [y0 - 17, y0 - 32], bad);
     }
     if (shown.length <= MOST_LABELS) shown.filter(it => !it.cited).forEach(name);
-    return shown.length;
   }
 
   // A lie is no straight line, so that it is told from the truth without colour.
