@@ -2,17 +2,12 @@
 //
 // Needs `npm ci` in this folder, Chromium, and a built `synod`, which SYNOD may name.
 "use strict";
-const { test, before, after } = require("node:test");
+const { test, before } = require("node:test");
 const assert = require("node:assert/strict");
 const { execFileSync } = require("node:child_process");
-const { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } = require("node:fs");
-const { tmpdir } = require("node:os");
+const { readdirSync, readFileSync, writeFileSync } = require("node:fs");
 const { join, resolve } = require("node:path");
-const { chromium } = require("playwright-core");
-
-const synod = process.env.SYNOD ?? resolve(__dirname, "../../../target/debug/synod");
-const folder = mkdtempSync(join(tmpdir(), "synod-page-"));
-let browser;
+const { synod, folder, open, drawn, page_of_run, pixels } = require("./pages.cjs");
 
 const STALE = `defaults = 7
 title = "A <b>title</b> & \\"more\\""
@@ -36,23 +31,6 @@ function page_of(name, scenario, ...more) {
   return join(out, sweep, id, "report.html");
 }
 
-/** Opens a page; whatever it asks the network for or complains of is an error. */
-async function open(file, options = {}) {
-  const context = await browser.newContext({ viewport: { width: 1000, height: 900 }, ...options });
-  const page = await context.newPage(), wrong = [];
-  page.on("console", message => wrong.push(message.text()));
-  page.on("pageerror", error => wrong.push(error.message));
-  page.on("request", request => request.url() === `file://${file}` || wrong.push(request.url()));
-  await page.goto(`file://${file}`);
-  await page.waitForFunction(() => document.querySelector("#stage")?.dataset.to);
-  return { page, wrong };
-}
-
-/** Waits until what was asked for is drawn: the page draws in the next frame. */
-function drawn(page) {
-  return page.evaluate(() => new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done))));
-}
-
 /** Chooses a run, and waits until it is unpacked and drawn. */
 async function choose(page, place) {
   await page.$eval("#note", note => { note.textContent = "not shown yet"; });
@@ -68,13 +46,8 @@ async function original(page) {
 }
 
 let stale;
-before(async () => {
-  browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium", args: ["--no-sandbox"] });
+before(() => {
   stale = page_of("stale", STALE, "--seeds", "0..20");
-});
-after(async () => {
-  await browser?.close();
-  rmSync(folder, { recursive: true, force: true });
 });
 
 test("the page opens from a file, asks for nothing and shows the violation", async () => {
@@ -128,10 +101,12 @@ test("every key and control does what the page says", async () => {
   await page.click("#viewer [data-key=v]");
   await drawn(page);
   assert.ok(span(await view()) < 3);
-  // A click chooses the event that is nearest, and the wheel zooms once the diagram has the focus.
+  // A click chooses the event that is nearest, and the wheel zooms with Ctrl.
   await page.click("#canvas", { position: { x: 300, y: 120 } });
   const before = await view();
+  await page.keyboard.down("Control");
   await page.mouse.wheel(0, 200);
+  await page.keyboard.up("Control");
   // The call returns before the page has the event.
   await page.waitForFunction(to => +document.querySelector("#stage").dataset.to !== to, before[1]);
   assert.ok(span(await view()) > span(before));
@@ -153,24 +128,6 @@ test("every key and control does what the page says", async () => {
   assert.deepEqual(wrong, []);
 });
 
-/** The page of one run. */
-function page_of_run(name, ...words) {
-  execFileSync(synod, ["trace", ...words, "--page", `${name}.html`], { cwd: folder, stdio: "ignore" });
-  return join(folder, `${name}.html`);
-}
-
-/** How many pixels of the diagram have this colour of the page. */
-function pixels(page, name) {
-  return page.evaluate(name => {
-    const canvas = document.querySelector("#canvas"), pen = canvas.getContext("2d");
-    const { data } = pen.getImageData(0, 0, canvas.width, canvas.height);
-    const wanted = getComputedStyle(document.documentElement).getPropertyValue(name).match(/\w\w/g).map(it => parseInt(it, 16));
-    let count = 0;
-    for (let at = 0; at < data.length; at += 4) count += data[at + 3] > 240 && wanted.every((it, i) => Math.abs(data[at + i] - it) < 4);
-    return count;
-  }, name);
-}
-
 test("the page of a run leads with its cause, and labels its messages", async () => {
   const { page, wrong } = await open(page_of_run("liars", "pbft", "nodes=4", "byzantine=2", "--seed", "0"));
   const opening = await page.locator(".answer, .said").allTextContents();
@@ -183,7 +140,7 @@ test("the page of a run leads with its cause, and labels its messages", async ()
   assert.doesNotMatch(await page.innerText("main"), /\bn7\b|[{}]/);
 
   await page.locator("#causes button").last().click();
-  assert.match(await page.textContent("#detail"), /client 3 receives from n1: Reply/);
+  assert.match(await page.textContent("#detail"), /client 3 receives a false message from n1: Reply/);
   assert.deepEqual(wrong, []);
 });
 
