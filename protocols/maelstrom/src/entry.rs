@@ -212,7 +212,7 @@ impl Simulation for Program {
     fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed {
         let mut observed = match watch {
             Watch::Stream(sink) => {
-                self.around(|| self.inner.observe(seed, Watch::Stream(&mut Masking(sink))))
+                self.around(|| self.inner.observe(seed, Watch::Stream(&mut Masking(sink, |_| {}))))
             }
             watch => self.around(|| self.inner.observe(seed, watch)),
         };

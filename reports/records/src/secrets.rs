@@ -217,8 +217,8 @@ pub fn mask_step(step: &mut Step) {
     step.detail.change_texts(&mut |text| *text = masked(text));
 }
 
-/// Hands masked steps to another sink.
-pub struct Masking<'a>(pub &'a mut dyn StepSink);
+/// Hands masked steps to another sink, after a function has added to each what the kernel cannot know.
+pub struct Masking<'a>(pub &'a mut dyn StepSink, pub fn(&mut Step));
 
 impl StepSink for Masking<'_> {
     fn reads(&mut self, step: &Step) -> bool {
@@ -226,6 +226,7 @@ impl StepSink for Masking<'_> {
     }
 
     fn step(&mut self, mut step: Step) {
+        self.1(&mut step);
         mask_step(&mut step);
         self.0.step(step);
     }

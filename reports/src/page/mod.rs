@@ -9,8 +9,8 @@ mod strip;
 mod viewer;
 mod writer;
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use miniz_oxide::deflate::compress_to_vec;
-use records::codec::padded_base64;
 
 use crate::error::Error;
 use crate::plot::label;
@@ -65,7 +65,7 @@ pub struct View {
 
 /// Data as the script unpacks it. It has no letter that means something in HTML.
 fn packed(data: &str) -> String {
-    padded_base64(&compress_to_vec(data.as_bytes(), 3))
+    BASE64_STANDARD.encode(compress_to_vec(data.as_bytes(), 3))
 }
 
 /// Text between tags or in quotes.

@@ -395,7 +395,7 @@ function unpack(element) {
     roles.forEach((parts, node) => parts.forEach(([role, time, term], i) => {
       const x0 = Math.max(LEFT, x(time)), x1 = Math.min(wide - RIGHT, x(parts[i + 1]?.[1] ?? run.end));
       if (x1 <= x0) return;
-      if (role !== "up" && x1 - x0 > 60) names.push([role === "down" ? role : `${role}, term ${term}`, x0 + 4, y(node) + 14]);
+      if (role !== "up" && x1 - x0 > 60) names.push([role === "down" ? role : `${role}, ${run.term} ${term}`, x0 + 4, y(node) + 14]);
       if (role === "down") return;
       pen.strokeStyle = role === "leader" ? green : role === "candidate" ? orange : muted;
       pen.lineWidth = role === "leader" ? 5 : role === "candidate" ? 3 : 1;
@@ -513,7 +513,7 @@ function unpack(element) {
       pen.fillStyle = ink;
       roles.forEach((parts, node) => {
         const [role, , term] = parts.findLast(([, time]) => time <= now) ?? parts[0];
-        if (role !== "up") pen.fillText(role === "down" ? role : `${role}, term ${term}`, edge + 8, y(node));
+        if (role !== "up") pen.fillText(role === "down" ? role : `${role}, ${run.term} ${term}`, edge + 8, y(node));
       });
     }
     if (chosen >= 0) {

@@ -2,8 +2,6 @@
 
 use std::fmt::Write as _;
 
-use base64::prelude::{BASE64_STANDARD, Engine as _};
-use miniz_oxide::deflate::compress_to_vec;
 use rayon::prelude::*;
 
 use super::{View, escaped, packed};

@@ -68,7 +68,7 @@ pub(crate) fn explore(
     let threads = crate::base::pool::pool(jobs)?;
     let task = Task { seed, bounds, most_states: args.states };
     let told = |found: &ExploredFailure| {
-        terminal.note(&format!("  {}: {}", within(&found.last), counted(found)))
+        terminal.note(&format!("  {}: {}", within(&found.last), counted(found)));
     };
     let found = threads.install(|| search(point.simulation.as_ref(), &task, &told));
     let Some(found) = found else {

@@ -13,8 +13,6 @@ use super::screen::story::outage_line;
 use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::numbers::amount;
-use crate::tell::course::{longest_outage, notable_outages};
-use crate::tell::export::space_time::{Answers, Gap, MOST_STEPS, Run};
 use crate::findings::experience::aggregate_of;
 use crate::findings::pictured::ordinary_wait;
 use crate::findings::typical;
@@ -25,8 +23,8 @@ use crate::runs::plan::Plan;
 use crate::runs::rerun::StoredRow;
 use crate::runs::results::ENGINE;
 use crate::runs::run_file::{RunFile, one_point};
-use crate::tell::export::space_time::{MOST_STEPS, Run};
-
+use crate::tell::course::{longest_outage, notable_outages};
+use crate::tell::export::space_time::{Answers, Gap, MOST_STEPS, Run};
 use crate::tell::reproduce::{TracedRun, trace_command};
 
 /// Steps of all runs but the first failure: a page that holds many is to stay small, and to be there soon.

@@ -26,7 +26,8 @@ const MARK: char = '*';
 
 /// The operations of real programs that show the first violation of a run.
 pub(crate) struct Cited {
-    numbers: Vec<usize>,
+    /// Their places in the history.
+    pub(crate) numbers: Vec<usize>,
     /// The place of the step after the last of theirs.
     end: Option<usize>,
 }

@@ -515,7 +515,8 @@ impl Simulation for Machines {
             }
             Watch::Stream(sink) => {
                 let (outcome, trace) = self.made((seed, true), |inner| {
-                    let observed = inner.observe(seed, Watch::Stream(&mut Masking(sink)));
+                    let observed =
+                        inner.observe(seed, Watch::Stream(&mut Masking(sink, cite_operations)));
                     (observed.outcome, observed.trace)
                 });
                 Observed { trace, ..outcome.into() }

@@ -92,7 +92,7 @@ impl NodeLog {
         match (&step.detail, self.without_quorum.last_mut()) {
             (Detail::Quorum(false), _) => self.without_quorum.push([at, u64::MAX]),
             (Detail::Quorum(true) | Detail::Elected(_), Some([_, until])) => {
-                *until = at.min(*until)
+                *until = at.min(*until);
             }
             _ => {}
         }

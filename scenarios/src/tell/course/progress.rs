@@ -116,7 +116,7 @@ impl ProgressLog {
             }
             Some(Reached::JobDone(job)) => _ = self.values.entry(format!("{job:?}")).or_insert(at),
             Some(Reached::Belief { member, is_dead }) => {
-                self.beliefs.push((at, node, member, is_dead))
+                self.beliefs.push((at, node, member, is_dead));
             }
             Some(Reached::View(seen)) => {
                 for dot in seen.last_dots() {
@@ -124,7 +124,7 @@ impl ProgressLog {
                 }
             }
             Some(Reached::Entry(key, version)) => {
-                self.show(at, node, format!("{key:?}"), version.into())
+                self.show(at, node, format!("{key:?}"), version.into());
             }
             _ => {}
         }

@@ -27,6 +27,7 @@ use crate::tell::account::label::{Label, with_plain_sets};
 use crate::tell::account::{self, Account, altered, printed};
 use crate::tell::export::message::{Fate, messages};
 use crate::tell::export::witness::named;
+use crate::tell::story::Cited;
 
 /// The most steps of a run that are shown: some 200,000 messages.
 pub(crate) const MOST_STEPS: usize = 650_000;
@@ -81,6 +82,8 @@ pub(crate) struct Gap {
 #[derive(Serialize)]
 struct Document<'a> {
     lanes: Vec<String>,
+    /// The protocol's word for the term of a leader.
+    term: &'static str,
     /// The name of each lane's node in a text.
     names: Vec<String>,
     /// The sentences of the account.
@@ -208,9 +211,10 @@ impl Run<'_> {
         let last_event = account.last_event;
         let states = || self.states(&shown, (first_used, last_event), &lanes);
         let (states, ((messages, causes), columns, texts)) = rayon::join(states, tables);
-        let cited = operations::cited(self.point, outcome);
+        let cited = Cited::of(steps).numbers;
         let output = steps[shown.clone()].iter().enumerate();
         let document = Document {
+            term: self.point.entry.traits.term,
             names: lanes.iter().map(|node| self.short_name(*node)).collect(),
             story: &account.sentences,
             causes,

@@ -84,7 +84,7 @@ fn is_redirect(step: &Step) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::debug::sample::{indication, op};
+    use crate::tell::sample::{indication, op};
 
     #[test]
     fn only_a_new_result_is_an_answer() {

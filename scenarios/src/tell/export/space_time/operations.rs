@@ -2,14 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use records::guard::shielded;
 use serde::Serialize;
-use sim_core::detail::Detail;
 use sim_core::machine::{Act, Stage};
-use sim_core::outcome::{Outcome, Verdict};
 use sim_core::trace::Step;
-
-use crate::load::point::Point;
 
 /// An operation. Its steps have its words.
 #[derive(Serialize)]
@@ -44,21 +39,4 @@ pub(super) fn operations(steps: &[Step], cited: &[usize]) -> Vec<Operation> {
         }
     }
     all.into_values().collect()
-}
-
-/// The numbers of the operations that show the violation of a run. Steps that were streamed lack them, so the run is made
-/// once more.
-pub(super) fn cited(point: &Point, outcome: &Outcome) -> Vec<usize> {
-    let simulation = &point.simulation;
-    let has_clients = simulation.programs().is_some_and(|programs| programs.has_clients());
-    if !has_clients || outcome.verdict != Verdict::Unsafe || !simulation.facts().is_repeatable {
-        return Vec::new();
-    }
-    let Ok((_, trace)) = shielded(|| simulation.trace(outcome.seed)) else { return Vec::new() };
-    for step in trace.steps {
-        if let Detail::Violation { cited, .. } = step.detail {
-            return cited;
-        }
-    }
-    Vec::new()
 }
