@@ -63,7 +63,7 @@ pub struct Config {
     /// Whether some node executes a program.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
-    programs: Option<bool>,
+    pub(crate) programs: Option<bool>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, JsonSchema)]

@@ -10,12 +10,12 @@ use std::fmt;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Waker};
 
-use sim_core::detail::Detail;
 use sim_core::id::NodeId;
 use sim_core::machine::{Line, Segment as Shown};
 use sim_core::message::Message;
 use sim_core::rng::{Draw, Stream, Streams};
 use sim_core::time::{Duration, Time};
+use sim_core::traced::Traced;
 
 use crate::config::Config;
 use crate::disk::Disk;
@@ -46,11 +46,19 @@ pub enum Packet {
     Kill,
 }
 
+fn shown(segment: &Segment) -> Shown {
+    // The requests of a job have its keys, which no trace may store.
+    match segment.payload() {
+        bytes @ 1.. if System::has_job() => Shown::Other(format!("of {bytes} bytes")),
+        _ => segment.shown(),
+    }
+}
+
 impl fmt::Debug for Packet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Message(value) => value.fmt(f),
-            Self::Segment(_) => write!(f, "{}", self.traced()),
+            Self::Segment(segment) => write!(f, "{}", shown(segment)),
             Self::Datagram(datagram) => datagram.fmt(f),
             Self::Unreachable([_, port]) => write!(f, "ICMP: nothing has UDP port {port}"),
             Self::Wake => f.write_str("a wake-up through shared memory"),
@@ -76,14 +84,10 @@ impl Packet {
 }
 
 impl Message for Packet {
-    fn traced(&self) -> Detail {
+    fn traced(&self) -> Traced {
         match self {
-            // The requests of a job have its keys, which no trace may store.
-            Self::Segment(segment) if segment.payload() > 0 && System::has_job() => {
-                Detail::Segment(Shown::Other(format!("of {} bytes", segment.payload())))
-            }
-            Self::Segment(segment) => Detail::Segment(segment.shown()),
-            other => Detail::Own(format!("{other:?}")),
+            Self::Segment(segment) => Traced::Segment(shown(segment)),
+            other => Traced::Text(format!("{other:?}")),
         }
     }
 

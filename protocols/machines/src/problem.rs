@@ -7,7 +7,6 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use sim_core::checker::{End, Property};
-use sim_core::detail::Detail;
 use sim_core::gauge::{Gauge, Measure, Metric, Reading};
 use sim_core::history::Entry;
 use sim_core::id::{ClientId, Cluster, NodeId, OpId};
@@ -17,6 +16,7 @@ use sim_core::problem::{Answer, Client, Problem, ProblemGauge, Promise};
 use sim_core::progress::Probe;
 use sim_core::rng::{ChaCha, Draw, Random as _};
 use sim_core::time::Time;
+use sim_core::traced::Traced;
 use sim_core::workload::{GivenOperation, Retry, Workload};
 
 use crate::Line;
@@ -283,8 +283,8 @@ impl Problem for Tested {
         }
     }
 
-    fn traced(answers: Option<OpId>, note: &Note) -> Detail {
-        Detail::Noted(answers, note.line())
+    fn traced(note: &Note) -> Traced {
+        Traced::Line(note.line())
     }
 
     fn answer(note: &Note) -> Answer {

@@ -356,6 +356,7 @@ impl Protocol for Hosted {
             |_, _, _, asked| System::current().cluster.as_ref()?.first_key(*asked);
 
         description.deploys_gracefully = config.deploy_stops();
+        description.starts_processes = config.programs == Some(true);
 
         description
     }

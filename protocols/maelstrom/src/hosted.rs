@@ -6,7 +6,6 @@ use std::marker::PhantomData;
 
 use problems::problem::kv::VALIDITY;
 use sim_core::checker::{Checker, Class, End, Proof, Property, Witness};
-use sim_core::detail::{Detail, Value};
 use sim_core::digest::Digest;
 use sim_core::gauge::{Curve, Gauge, Metric, Reading, Traffic};
 use sim_core::groups::Group;
@@ -17,6 +16,7 @@ use sim_core::meaning::{About, Meaning};
 use sim_core::obligations::Obligations;
 use sim_core::problem::{Answer, Client, Given, Problem, ProblemGauge, Promise, Span};
 use sim_core::rng::ChaCha;
+use sim_core::traced::{Traced, Value};
 use sim_core::workload::{self, GivenOperation, Rate};
 
 use crate::run::RUN;
@@ -88,10 +88,10 @@ impl<W: Workload> Problem for Hosted<W> {
         W::last_requests(made)
     }
 
-    fn traced(answers: Option<OpId>, told: &Self::Indication) -> Detail {
+    fn traced(told: &Self::Indication) -> Traced {
         match told {
-            Told::It(it) => W::traced(answers, it),
-            other => Detail::Indication(answers, Value::of(other.clone())),
+            Told::It(it) => W::traced(it),
+            other => Traced::Value(Value::of(other.clone())),
         }
     }
 

@@ -232,7 +232,6 @@ keys! {
     NODES = "protocol.nodes": u64;
     ON_RESTART = "protocol.on_restart": String;
     PERIOD = "protocol.period": Duration;
-    PROGRAMS = "protocol.programs": bool;
     PROMOTION = "protocol.promotion": Duration;
     QUORUM = "protocol.quorum": Json;
     READ_QUORUM = "protocol.read_quorum": u64;

@@ -15,6 +15,7 @@ use super::columns::{self, LONGEST_WAIT, lacks_worst_failover};
 use super::estimate::Estimate;
 use super::loss;
 use crate::base::diagnostic::clean;
+use crate::base::key;
 use crate::base::lists::push_new;
 use crate::base::terminal::SHOWN;
 use crate::load::label::Labels;
@@ -160,8 +161,8 @@ impl Caveat {
 
 fn constant_timeout(point: &Point) -> Option<DurationRange> {
     let is_raft = point.entry.name.starts_with("raft") && point.simulation.setup().nodes > 1;
-    let config = is_raft.then(|| serde_json::to_value(point.simulation.config()))?.ok()?;
-    let timeout: DurationRange = config["election_timeout"].as_str()?.parse().ok()?;
+    let timeout: DurationRange =
+        is_raft.then(|| point.setting(key::ELECTION_TIMEOUT))??.parse().ok()?;
     (timeout.min == timeout.max).then_some(timeout)
 }
 

@@ -86,9 +86,8 @@ fn always_decides(point: &Point) -> bool {
 
 /// Whether the rule always has a winner, and the first of several is decided.
 fn breaks_ties(point: &Point) -> bool {
-    let config = serde_json::to_value(point.simulation.config()).unwrap_or_default();
     let can_stay_open = matches!(
-        config["rule"].as_str().and_then(|rule| rule.parse().ok()),
+        point.setting(key::RULE).and_then(|rule| rule.parse().ok()),
         None | Some(
             Kind::Majority(_)
                 | Kind::Supermajority(..)
@@ -98,7 +97,7 @@ fn breaks_ties(point: &Point) -> bool {
                 | Kind::Veto(_)
         )
     );
-    !can_stay_open && config["tie"] == "first"
+    !can_stay_open && point.setting(key::TIE).is_some_and(|tie| tie == "first")
 }
 
 /// The mean accuracy of the agents of a point, if they are samples.

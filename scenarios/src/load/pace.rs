@@ -60,16 +60,21 @@ pub(crate) fn is_timeout(entry: &Entry, key: &str) -> bool {
     schemas(entry).get(key).is_some_and(|schema| schema[OUTLASTS] == true)
 }
 
-/// Those settings of a protocol that are timeouts, with their values.
-#[cfg(feature = "command-line")]
-pub(crate) fn timeouts(point: &Point) -> Vec<(String, DurationRange)> {
-    let (entry, config) = (point.entry, crate::base::key::protocol_of(point.simulation.as_ref()));
-    let mut all = Vec::new();
-    for key in schemas(entry).keys().filter(|key| is_timeout(entry, key)) {
-        if let Some(Ok(range)) = config[key].as_str().map(str::parse) {
+/// The keys of a point's protocol whose values are times, each with its value.
+pub(crate) fn times(point: &Point) -> Vec<(String, DurationRange)> {
+    let (config, mut all) = (crate::base::key::protocol_of(point.simulation.as_ref()), Vec::new());
+    for (key, value) in config.as_object().into_iter().flatten() {
+        if let Some(Ok(range)) = value.as_str().map(str::parse) {
             all.push((key.clone(), range));
         }
     }
+    all
+}
+
+/// Those of them that are timeouts.
+pub(crate) fn timeouts(point: &Point) -> Vec<(String, DurationRange)> {
+    let mut all = times(point);
+    all.retain(|(key, _)| schemas(point.entry).contains_key(key) && is_timeout(point.entry, key));
     all
 }
 

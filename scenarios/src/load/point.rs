@@ -302,6 +302,11 @@ impl Point {
         key.in_protocol(self.simulation.as_ref())
     }
 
+    /// The same for a key whose name the protocol declares.
+    pub(crate) fn setting_named<T: serde::de::DeserializeOwned>(&self, name: &str) -> Option<T> {
+        T::deserialize(&key::protocol_of(self.simulation.as_ref())[name]).ok()
+    }
+
     /// Whether the key of `[protocol]` with this name has one of these values.
     pub(crate) fn is_one_of(&self, name: &str, values: &[Json]) -> bool {
         values.contains(&key::protocol_of(self.simulation.as_ref())[name])

@@ -5,6 +5,7 @@ use reports::cell::{number_cell, text_cell};
 use sim_core::outcome::{Measure, Outcome};
 
 use crate::base::diagnostic::{clean, clipped};
+use crate::base::key;
 use crate::load::point::Point;
 use crate::runs::plan::Plan;
 use crate::runs::results::lines;
@@ -41,8 +42,8 @@ pub(crate) fn starts(plan: &Plan) -> Vec<Vec<u8>> {
     let labels = crate::load::label::Labels::of(&plan.points);
     let mut starts = Vec::new();
     for (at, point) in plan.points.iter().enumerate() {
-        let config = serde_json::to_value(point.simulation.config()).unwrap_or_default();
-        let rule = match config["rule"].as_str() {
+        let written = point.setting(key::RULE);
+        let rule = match written.as_deref() {
             _ if point.derived.seats.is_cascade => "cascade",
             Some("minimax") if point.derived.seats.has_grades => MEDIAN,
             rule => rule.unwrap_or(point.entry.name),

@@ -104,8 +104,8 @@ impl Policy {
 
     /// Whether its runs start real processes, so that only a few seeds can be tried.
     pub(crate) fn is_slow(&self, point: &Point) -> bool {
-        point.simulation.facts().slowness > 1
-            || !self.sees_inside && point.setting(key::PROGRAMS) == Some(true)
+        let facts = point.simulation.facts();
+        facts.slowness > 1 || !self.sees_inside && facts.starts_processes
     }
 
     /// The time before which no fault is drawn, because the nodes of a test are still setting themselves up.

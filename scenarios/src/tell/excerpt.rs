@@ -150,7 +150,7 @@ mod tests {
         assert!(!excerpt.reads(&step(2_000, StepKind::Send, own(""))));
         let (steps, count, _) = excerpt.finish();
         let events: Vec<u64> = steps.iter().map(|step| step.event).collect();
-        let expected: Vec<u64> = [1, 2].into_iter().chain(666..=1_336).chain([1_990]).collect();
+        let expected: Vec<u64> = [1, 2].into_iter().chain(667..=1_335).chain([1_990]).collect();
         assert_eq!((events, count), (expected, 2_000));
     }
 }

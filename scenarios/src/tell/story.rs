@@ -102,7 +102,7 @@ impl Teller<'_> {
                 Place::Shown => {
                     let widest = if row.is_loss() { WIDEST_LOSS } else { WIDEST };
                     lines.push(clipped(
-                        with_zeros_counted(&self.line(row, cited)),
+                        with_runs_counted(self.line(row, cited)),
                         widest + row.process().map_or(0, str::len),
                     ));
                     is_in_gap = false;
@@ -200,18 +200,17 @@ impl<'a> Row<'a> {
         matches!(self.act(), Some(Act::Loses(_)))
     }
 
-    /// Whether it tells what a fault has done. No story leaves that out.
+    /// Whether it tells what a fault has done to a process or a disk.
     fn is_effect(&self) -> bool {
-        matches!(
-            self.act(),
-            Some(
-                Act::Loses(_)
-                    | Act::Signalled(_)
-                    | Act::Killed
-                    | Act::Ends(_)
-                    | Act::File(_, FileCall::DiskFull(_) | FileCall::CannotSync { .. })
-            )
-        )
+        matches!(self.act(), Some(Act::Loses(_) | Act::Signalled(_) | Act::Killed | Act::Ends(_)))
+    }
+
+    /// The file of a call that a fault has made fail.
+    fn failed_file(&self) -> Option<&'a str> {
+        match self.act()? {
+            Act::File(path, FileCall::DiskFull(_) | FileCall::CannotSync { .. }) => Some(path),
+            _ => None,
+        }
     }
 
     fn is_message(&self) -> bool {
@@ -224,10 +223,7 @@ impl<'a> Row<'a> {
 
     fn is_file_call(&self) -> bool {
         match self.act() {
-            Some(Act::File(_, call)) => !matches!(
-                call,
-                FileCall::Read(..) | FileCall::DiskFull(_) | FileCall::CannotSync { .. }
-            ),
+            Some(Act::File(_, call)) => !matches!(call, FileCall::Read(..)),
             other => matches!(other, Some(Act::SyncsDisk | Act::SendsPart(..))),
         }
     }
@@ -357,20 +353,22 @@ fn with_losses_joined<'a>(rows: &[Row<'a>]) -> Vec<Row<'a>> {
     joined
 }
 
-/// A line with each long run of zero bytes as `\x00{7}`, so that more of a binary record fits.
-fn with_zeros_counted(line: &str) -> String {
-    const ZERO: &str = "\\x00";
-    let (mut short, mut rest) = (String::new(), line);
-    while let Some(start) = rest.find(ZERO) {
-        let after = rest[start..].trim_start_matches(ZERO);
-        short += &rest[..start];
-        short += &match (rest.len() - start - after.len()) / ZERO.len() {
-            count @ ..=2 => ZERO.repeat(count),
-            count => format!("{ZERO}{{{count}}}"),
-        };
-        rest = after;
-    }
-    short + rest
+/// A line with each long run of `\x00` or `\xff` as `\x00{7}`, so that more of a binary record fits.
+fn with_runs_counted(line: String) -> String {
+    let counted = |line: String, byte: &str| {
+        let (mut short, mut rest) = (String::new(), line.as_str());
+        while let Some(start) = rest.find(byte) {
+            let after = rest[start..].trim_start_matches(byte);
+            short += &rest[..start];
+            short += &match (rest.len() - start - after.len()) / byte.len() {
+                count @ ..=2 => byte.repeat(count),
+                count => format!("{byte}{{{count}}}"),
+            };
+            rest = after;
+        }
+        short + rest
+    };
+    counted(counted(line, r"\x00"), r"\xff")
 }
 
 fn clipped(line: String, widest: usize) -> String {
@@ -473,7 +471,7 @@ mod tests {
                 "n0  has lost nothing from its disk"
             ]
         );
-        assert_eq!(lines.last().unwrap(), "176 events are left out; --all shows them");
+        assert_eq!(lines.last().unwrap(), "170 events are left out; --all shows them");
     }
 
     #[test]
@@ -507,7 +505,6 @@ mod tests {
                 "…",
                 "*c0  asks n0: append 20",
                 "n0  reads from n1 beat",
-                "…",
                 "n0  reads from n1 propose 20",
                 "…",
                 "*c0  append 20 succeeds",
@@ -520,6 +517,9 @@ mod tests {
 
     #[test]
     fn long_runs_of_zeros_are_counted() {
-        assert_eq!(with_zeros_counted(r"\x01\x00\x00a\x00\x00\x00\x007"), r"\x01\x00\x00a\x00{4}7");
+        assert_eq!(
+            with_runs_counted(r"\x01\x00\x00a\x00\x00\x00\x007".to_owned()),
+            r"\x01\x00\x00a\x00{4}7"
+        );
     }
 }

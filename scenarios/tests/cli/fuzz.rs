@@ -311,7 +311,7 @@ fn the_story_of_a_lost_write_ends_with_its_loss() {
         "crash {n0}",
         "log.length 1 → 0",
         "✗ 0.4550 n1 gets from controller",
-        "leads (term 3)",
+        "leads (epoch 3)",
         "Folded as periodic",
     ] {
         rest = rest.split_once(part).unwrap_or_else(|| panic!("{part}: {}", said.out)).1;

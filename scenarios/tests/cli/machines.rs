@@ -207,7 +207,7 @@ fn commands_that_would_mislead_refuse_real_programs() {
 #[test]
 fn the_manual_has_the_examples_of_machines() {
     let has = |page: &str, name: &str| {
-        page.contains(&example(&format!("../synod-test/servers/languages/{name}")))
+        page.contains(&example(&format!("../../protocols/machines/servers/languages/{name}")))
     };
     assert!(["store.go", "client.py", "cluster.toml"].iter().all(|name| has(TUTORIAL, name)));
     assert!(["client.go", "client.js"].iter().all(|name| has(REFERENCE, name)));
@@ -449,7 +449,7 @@ fn the_example_of_init_passes() {
 fn the_tutorial_of_machines_holds() {
     let desk = Desk::new("machines-tutorial");
     let names = ["store.go", "client.py", "client.go", "client.js", "cluster.toml"];
-    copy(&desk, "../synod-test/servers/languages", &names);
+    copy(&desk, "../../protocols/machines/servers/languages", &names);
     let build = |name: &str| {
         let status = Command::new("go").args(["build", name]).current_dir(desk.path("")).status();
         assert!(status.unwrap().success());

@@ -55,7 +55,7 @@ fn desk(test: &str, interpreter: &str) -> Desk {
         std::fs::copy(examples.join(name), desk.path("own").join(name)).expect("an example");
     }
     for name in ["services.py", "ids.py", "transactions.py", "echo.sh", "echo.go"] {
-        let node = examples.join("../../tests/nodes").join(name);
+        let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/nodes").join(name);
         std::fs::copy(node, desk.path("own").join(name)).expect("a node");
     }
     desk.put("own/echo.py", ECHO);

@@ -29,14 +29,19 @@ struct Write {
 }
 
 /// The acknowledged writes of a run.
-#[derive(Default)]
 pub(crate) struct Durability {
+    /// The protocol's word for a term.
+    word: &'static str,
     writes: Vec<Write>,
     /// The terms that had a leader, in ascending order.
     leaders: Vec<(u64, NodeId)>,
 }
 
 impl Durability {
+    pub(crate) const fn new(word: &'static str) -> Self {
+        Self { word, writes: Vec::new(), leaders: Vec::new() }
+    }
+
     /// A client got an acknowledgement. `has` says whether a node has that write, or is `None` if it does not lead.
     pub(crate) fn acknowledge(
         &mut self,
@@ -50,7 +55,10 @@ impl Durability {
         // A leader may have stepped down while its answer was on the way.
         let by = by.or(self.leaders.iter().rev().nth(is_lost.into())).copied().unwrap_or(latest);
         self.writes.push(Write { op, at, by, is_lost });
-        self.writes.last().filter(|write| write.is_lost).map(|write| violation(write, latest))
+        self.writes
+            .last()
+            .filter(|write| write.is_lost)
+            .map(|write| violation(write, latest, self.word))
     }
 
     /// A node begins to lead, with the writes that it `has`. After a restart it may do so in the same term.
@@ -66,7 +74,10 @@ impl Durability {
         for write in &mut self.writes {
             write.is_lost = !has(write.op);
         }
-        self.writes.iter().find(|write| write.is_lost).map(|write| violation(write, leader))
+        self.writes
+            .iter()
+            .find(|write| write.is_lost)
+            .map(|write| violation(write, leader, self.word))
     }
 
     /// The acknowledged writes that the last leader lacks.
@@ -105,9 +116,9 @@ impl Durability {
     }
 }
 
-fn violation(write: &Write, (term, leader): (u64, NodeId)) -> Violation {
+fn violation(write: &Write, (term, leader): (u64, NodeId), word: &str) -> Violation {
     let Write { op, at, by: (_, node), .. } = write;
     let witness =
-        format!("{leader} leads term {term} without {op}, which {node} acknowledged at {at} s");
+        format!("{leader} leads {word} {term} without {op}, which {node} acknowledged at {at} s");
     Violation { property: NO_LOST_WRITE, witness }
 }

@@ -19,8 +19,8 @@ use crate::interface::problem::{
     Answer, Client, Problem, ProblemCheckers, ProblemGauge, Promise, ReportInput,
 };
 use crate::interface::stores::Store;
+use crate::interface::traced::{Traced, Value};
 use crate::interface::workload::Workload;
-use crate::results::detail::{Detail, Value};
 use crate::values::digest::Digest;
 use crate::values::id::{ClientId, Cluster, NodeId, NodeSet, OpId};
 use crate::values::packed::PackedVec;
@@ -274,9 +274,8 @@ impl<Pr: Problem> ProblemApplication<Pr> {
 
     pub(crate) fn describe_request(&self, op: OpId, in_words: bool) -> Described {
         let request = self.clients.request(op);
-        let value =
-            if in_words { Value::of(Pr::Request::clone(&request)) } else { Value::default() };
-        (Detail::Request(op, value), Digest::of(&(op, request)))
+        let value = if in_words { Value::of(request.clone()) } else { Value::default() };
+        (Traced::Value(value), Digest::of(&(op, request)))
     }
 
     pub(crate) fn describe_indication(
@@ -286,11 +285,11 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         in_words: bool,
     ) -> Described {
         let indication = self.indications.get(slot);
-        let detail = match in_words {
-            true => Pr::traced(answers, indication),
-            false => Detail::Indication(answers, Value::default()),
+        let traced = match in_words {
+            true => Pr::traced(indication),
+            false => Traced::Value(Value::default()),
         };
-        (detail, Digest::of(&(answers, indication)))
+        (traced, Digest::of(&(answers, indication)))
     }
 
     /// Asks the checkers of some properties what is overdue. Returns when the next obligation falls due.

@@ -21,9 +21,9 @@ use crate::interface::premises::Premises;
 use crate::interface::problem::{Answer, Span};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::interface::quorum_group::QuorumGroup;
+use crate::interface::traced::Traced;
 use crate::interface::unsent::Unsent;
 use crate::interface::voters::{VoterChange, Voters};
-use crate::results::detail::Detail;
 use crate::values::clock::{Clock, Sway};
 use crate::values::id::{ClientId, Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::Draw;
@@ -226,7 +226,7 @@ pub(crate) enum Subject {
 }
 
 /// A value in words, and its digest.
-pub(crate) type Described = (Detail, u64);
+pub(crate) type Described = (Traced, u64);
 
 /// What the kernel has to know of a protocol once.
 #[derive(Clone, Copy, Debug)]
@@ -235,6 +235,7 @@ pub(crate) struct HostFacts {
     pub(crate) messages: &'static [&'static str],
     pub(crate) records: &'static [&'static str],
     pub(crate) clients_on_network: bool,
+    pub(crate) term: &'static str,
     pub(crate) marks: &'static [CoverageMark],
     pub(crate) metrics: &'static [Metric],
     /// The properties of the problem.

@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use crate::results::detail::Detail;
+use crate::interface::traced::Traced;
 use crate::values::id::{NodeId, NodeSet, OpId};
 use crate::values::packed::Packing;
 use crate::values::rng::{Draw, Random as _, Stream, Streams};
@@ -27,8 +27,8 @@ pub trait Message: Clone + Debug + Hash + Send + 'static {
     }
 
     /// Returns the message as a trace keeps it.
-    fn traced(&self) -> Detail {
-        Detail::Own(format!("{self:?}"))
+    fn traced(&self) -> Traced {
+        Traced::Text(format!("{self:?}"))
     }
 
     /// Returns the number of signatures that the receiver has to verify; `[cost]` sets the time for

@@ -3,6 +3,8 @@
 pub mod protocol_event;
 pub mod coverage;
 pub mod rising;
+pub mod machine;
+pub mod traced;
 pub mod message;
 pub mod workload;
 pub mod placement;
@@ -12,7 +14,6 @@ pub mod providers;
 pub mod giving_up;
 pub mod groups;
 pub mod process;
-pub mod machine;
 pub mod model_calls;
 pub mod benchmark;
 pub(crate) mod batches;

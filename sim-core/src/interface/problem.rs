@@ -20,8 +20,8 @@ use crate::checking::meaning::Column;
 use crate::checking::meaning::{About, Meaning};
 use crate::checking::report::Section;
 use crate::interface::groups::{Group, Groups};
+use crate::interface::traced::{Traced, Value};
 use crate::interface::workload::{GivenOperation, Workload};
-use crate::results::detail::{Detail, Value};
 use crate::values::id::{ClientId, Cluster, NodeId, OpId};
 use crate::values::packed::Packing;
 use crate::values::rng::{ChaCha, Key, Stream, Streams};
@@ -131,9 +131,9 @@ pub trait Problem: Sized + Send + 'static {
     }
     /// Returns the result of an operation, given the indication that answers it.
     fn answer(indication: &Self::Indication) -> Answer;
-    /// Returns an indication as a trace keeps it. `answers` is its operation, if it has one.
-    fn traced(answers: Option<OpId>, indication: &Self::Indication) -> Detail {
-        Detail::Indication(answers, Value::of(indication.clone()))
+    /// Returns an indication as a trace keeps it.
+    fn traced(indication: &Self::Indication) -> Traced {
+        Traced::Value(Value::of(indication.clone()))
     }
     /// Whether the indication is ground truth about the attack, and enters the history although the
     /// node is corrupt: its attempts and what it learned, for checkers and metrics. All other

@@ -27,9 +27,9 @@ use crate::interface::quorum_group::QuorumGroup;
 use crate::interface::rising::RisingWatch;
 use crate::interface::stores::MessageStore;
 use crate::interface::stores::Store;
+use crate::interface::traced::Traced;
 use crate::interface::voters::Voters;
 use crate::interface::workload::Workload;
-use crate::results::detail::Detail;
 use crate::values::digest::Digest;
 use crate::values::id::{Cluster, Incarnation, InstanceId, NodeId, NodeSet, OpId};
 use crate::values::rng::Streams;
@@ -235,6 +235,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
             messages: P::Message::KINDS,
             records: P::Record::KINDS,
             clients_on_network: P::TRAITS.clients_on_network,
+            term: P::TRAITS.term,
             marks: P::MARKS,
             metrics: P::Problem::METRICS,
             properties: P::Problem::PROPERTIES,
@@ -506,15 +507,15 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
     fn describe(&self, subject: Subject, in_words: bool) -> Described {
         match subject {
             Subject::Message(message) => {
-                let detail = match in_words {
+                let traced = match in_words {
                     true => self.stores.messages.get(message).traced(),
-                    false => Detail::Own(String::new()),
+                    false => Traced::Text(String::new()),
                 };
-                (detail, self.stores.messages.digest(message))
+                (traced, self.stores.messages.digest(message))
             }
             Subject::Timer(timer) => {
                 let timer = self.stores.timers.name(timer);
-                (Detail::Own(words(in_words, &timer)), Digest::of(&timer))
+                (Traced::Text(words(in_words, &timer)), Digest::of(&timer))
             }
             Subject::Request(op) => self.application.describe_request(op, in_words),
             Subject::Indication(answers, slot) => {

@@ -1,13 +1,14 @@
 //! What happens in a [step](crate::trace::Step), as data. Its `Display` is the text that traces show.
 
-use std::any::Any;
 use std::fmt;
-use std::sync::Arc;
 
 use super::injected::Injected;
+use crate::interface::erased::Subject;
 use crate::interface::machine::{Line, Segment};
 use crate::interface::message::DiskMark;
 use crate::interface::protocol_event::ProtocolEvent;
+use crate::interface::traced::Traced;
+pub use crate::interface::traced::Value;
 use crate::values::id::{NodeId, OpId};
 use crate::values::time::Time;
 
@@ -57,38 +58,6 @@ pub enum Detail {
         /// The [operations](crate::machine::Act::Operation) of real programs that show it.
         cited: Vec<usize>,
     },
-}
-
-/// A request or an indication. It is empty if the [sink](crate::trace::StepSink::reads) did not want it.
-#[derive(Clone, Default)]
-pub struct Value {
-    /// As `Debug` writes it.
-    pub text: String,
-    data: Option<Arc<dyn Any + Send + Sync>>,
-}
-
-impl Value {
-    /// Keeps a value of a problem.
-    pub fn of<T: fmt::Debug + Any + Send + Sync>(value: T) -> Self {
-        Self { text: format!("{value:?}"), data: Some(Arc::new(value)) }
-    }
-
-    /// Returns the value itself, if it has this type.
-    pub fn get<T: Any>(&self) -> Option<&T> {
-        self.data.as_ref()?.downcast_ref()
-    }
-}
-
-impl PartialEq for Value {
-    fn eq(&self, other: &Self) -> bool {
-        self.text == other.text
-    }
-}
-
-impl fmt::Debug for Value {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
-    }
 }
 
 /// What is lost in a step.
@@ -159,6 +128,18 @@ pub enum Cause {
 }
 
 impl Detail {
+    /// That of a step about a value.
+    pub(crate) fn of(subject: Subject, traced: Traced) -> Self {
+        let answers = if let Subject::Indication(op, _) = subject { op } else { None };
+        match (traced, subject) {
+            (Traced::Text(text), _) => Self::Own(text),
+            (Traced::Segment(segment), _) => Self::Segment(segment),
+            (Traced::Value(value), Subject::Request(op)) => Self::Request(op, value),
+            (Traced::Value(value), _) => Self::Indication(answers, value),
+            (Traced::Line(line), _) => Self::Noted(answers, line),
+        }
+    }
+
     /// Calls `change` on each text that a protocol or a program has a say in.
     pub fn change_texts(&mut self, change: &mut dyn FnMut(&mut String)) {
         match self {

@@ -27,6 +27,8 @@ pub struct Facts {
     pub controller: Option<NodeId>,
     /// Whether a node that is stopped [hands anything over](crate::protocol::Traits::hands_over).
     pub hands_over: bool,
+    /// See [`Description::starts_processes`](crate::protocol::Description::starts_processes).
+    pub starts_processes: bool,
     /// See [`Description::quorum_size`](crate::protocol::Description::quorum_size).
     pub quorum_size: Option<u32>,
     /// See [`Description::implied_timeout`](crate::protocol::Description::implied_timeout).
@@ -64,6 +66,7 @@ impl Facts {
             message_kinds: Some(P::Message::KINDS),
             controller: P::TRAITS.has_controller.then(|| NodeId(cluster.n.saturating_sub(1))),
             hands_over: P::TRAITS.hands_over,
+            starts_processes: description.starts_processes,
             quorum_size: description.quorum_size,
             implied_timeout: description.implied_timeout,
             pacing: description.pacing,

@@ -113,7 +113,12 @@ static IS_ADMITTED: AtomicBool = AtomicBool::new(false);
 static GIVEN_UP: Mutex<BTreeMap<u64, String>> = Mutex::new(BTreeMap::new());
 
 /// The protocol of a file of machines.
-pub fn entry() -> &'static Entry {
+pub const fn entry() -> &'static Entry {
+    &ENTRY
+}
+
+/// Only a process that executes such a file needs this. A test in Rust has a hook of its own.
+fn catch_panics_of_tracers() {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         // The threads of a program's tracer have no caller that a panic could reach.
@@ -125,7 +130,6 @@ pub fn entry() -> &'static Entry {
             }
         }));
     });
-    &ENTRY
 }
 
 fn settings(json: &Json) -> Settings {
@@ -216,6 +220,7 @@ impl Machines {
 
     fn check_programs(&self) -> Result<(), String> {
         IS_ADMITTED.store(true, Relaxed);
+        catch_panics_of_tracers();
         std::iter::once(&*self.cluster).chain(&self.upgrades).try_for_each(Cluster::check_texts)?;
         for host in &self.cluster.hosts {
             for program in host.prepare.iter().chain([&host.program]) {

@@ -120,7 +120,9 @@ pub(super) fn shortfall(lost: LostQuorum, case: &LayoutCase, point: &Point) -> S
     let needed = point.get(key::MIN_IN_SYNC).unwrap_or(0);
     // A quorum of some keys, or of weighted votes, is not a number of these nodes.
     let is_cluster = lost.members(point) == "voters" && lost.nodes[1] == point.cluster().n;
-    let own_quorum = point.simulation.facts().quorum_size.filter(|_| is_cluster);
+    // A cluster whose members change decides by the majority of its current ones.
+    let of_members = point.entry.traits.changes_members.then_some(lost.nodes[1] / 2 + 1);
+    let own_quorum = point.simulation.facts().quorum_size.or(of_members).filter(|_| is_cluster);
     let spared = voters.iter().filter(|node| !case.hit.contains(node)).count() as u64;
 
     if !voters.is_empty() && spared < quorum {

@@ -1,7 +1,6 @@
 //! The line under an answer that names what the scenario left open.
 
 use serde_json::json;
-use sim_core::time::DurationRange;
 
 use super::WIDTH;
 use crate::base::key;
@@ -138,19 +137,21 @@ fn load(point: &Point) -> Option<String> {
 
 /// The open times of a protocol that set its pace and have no words yet: its period, and those that were derived.
 fn periods(point: &Point) -> Vec<(String, String)> {
-    let config = serde_json::to_value(point.simulation.config()).unwrap_or_default();
     // A vote only repeats lost messages with its period.
     let is_periodic = !point.is_vote();
     let mut periods = Vec::new();
-    for (key, value) in config.as_object().into_iter().flatten() {
+    for (key, time) in crate::load::pace::times(point) {
         let path = format!("protocol.{key}");
         let is_period = is_periodic && key == "period";
         let is_named = match point.derived.assumed.iter().find(|it| it.path == path) {
             Some(it) => it.words.is_empty() && (!it.is_default() || is_period),
             None => is_period && point.document().at(&path).is_none(),
         };
-        if is_named && value.as_str().is_some_and(|it| it.parse::<DurationRange>().is_ok()) {
-            periods.push((path, format!("{} {}", key.replace('_', " "), spoken(value))));
+        if is_named {
+            periods.push((
+                path,
+                format!("{} {}", key.replace('_', " "), spoken(&serde_json::json!(time))),
+            ));
         }
     }
     periods

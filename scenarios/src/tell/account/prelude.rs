@@ -4,13 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::detail::Detail;
 use sim_core::id::NodeId;
-use sim_core::machine::{Act, Segment};
+use sim_core::machine::{Act, DiskLoss, FileCall, Line, Segment};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::trace::{Step, StepKind};
 
 use super::label::{Label, with_plain_sets};
 use super::{MessageKey, key};
 use crate::base::diagnostic::clipped;
+use crate::base::lists::push_new;
 use crate::base::numbers::{and, spoken};
 use crate::load::point::Point;
 use crate::tell::export::message::{Fate, messages};
@@ -207,7 +208,9 @@ pub(super) fn waiting(steps: &[Step]) -> (String, Vec<MessageKey>) {
     }
     let sentence = match parts.is_empty() {
         true => "After the last fault no message was repeated: the nodes waited.".to_owned(),
-        false => format!("After the last fault, {}, which did not end the stall.", and(&parts)),
+        false => {
+            format!("After the last fault, {}. That did not end the stall.", parts.join(". Also, "))
+        }
     };
     (sentence, messages)
 }
@@ -226,14 +229,17 @@ pub(super) fn last_data(steps: &[Step]) -> Vec<MessageKey> {
     last.filter_map(|step| step.ends.map(key)).collect()
 }
 
-/// What the crashes of machines have destroyed.
+/// What faults have done to the disks of machines.
 pub(super) fn of_machines(steps: &[Step]) -> Option<String> {
     let mut parts = Vec::new();
     for step in steps {
-        if let (Some(line), Some(node)) = (step.line(), step.node)
-            && matches!(line.act, Act::Loses(_))
-        {
-            parts.push(format!("{node} {}", with_plain_sets(&excerpt(&line.act.to_string()))));
+        let (Some(Line { act, .. }), Some(node)) = (step.line(), step.node) else { continue };
+        let is_harm = match act {
+            Act::Loses(loss) => *loss != DiskLoss::Nothing,
+            other => matches!(other, Act::File(_, FileCall::CannotSync { .. })),
+        };
+        if is_harm {
+            push_new(&mut parts, format!("{node} {}", with_plain_sets(&excerpt(&act.to_string()))));
         }
     }
     let last = parts.split_off(parts.len().saturating_sub(MOST));

@@ -45,7 +45,7 @@ fn tiny() -> Vec<Step> {
         step(4, 2, Some(3), Lose, Detail::Lost(Lost::NodeDown)),
         between(1, 0, 3, step(5, 3, Some(0), Deliver, own("Yes(2)"))),
         step(5, 3, Some(0), Landmark, Detail::Announced(ProtocolEvent::Leader { term: 1 })),
-        between(0, 1, 5, step(5, 3, Some(0), Send, own("Bye"))),
+        between(0, 1, 5, step(5, 3, Some(0), Send, own("Bye; #1"))),
     ]
 }
 
@@ -95,7 +95,7 @@ fn every_line_of_ndjson_is_an_object() {
     let parsed = parsed.expect("JSON in every line");
     assert_eq!(parsed.len(), steps.len());
     assert!(parsed.iter().zip(&steps).all(|(object, step)| object["what"] == *step.text()));
-    expect![[r#"{"at_ms":5.0,"cause":3,"event":5,"from":"n0","kind":"send","node":"n0","sent":5,"to":"n1","what":"Bye"}"#]]
+    expect![[r#"{"at_ms":5.0,"cause":3,"event":5,"from":"n0","kind":"send","node":"n0","sent":5,"to":"n1","what":"Bye; #1"}"#]]
         .assert_eq(lines.lines().last().expect("a line"));
 }
 
@@ -109,13 +109,13 @@ fn mermaid_draws_every_message_once() {
             participant n1
             participant n2
             participant n3
-            Note over n0,n3: 0.001000000 fault: crash n3#59; #35;1
+            Note over n0,n3: 0.001000000 fault: crash {n3}
             n0-xn2: 0.002000000 Ask { a: 1 }
             n0->>n1: 0.003000000 Ask { a: 1 }
             n0-xn3: 0.004000000 Ask { a: 1 }
             n1->>n0: 0.005000000 Yes(2)
             Note over n0: 0.005000000 * Leader { term: 1 }
-            n0-->>n1: 0.005000000 Bye
+            n0-->>n1: 0.005000000 Bye#59; #35;1
     "#]]
     .assert_eq(&diagram);
     let arrows = |text: &str| {
@@ -150,12 +150,12 @@ fn clocks(log: &str) -> Vec<(String, BTreeMap<String, u64>)> {
 fn a_vector_clock_dominates_that_of_the_send_and_counts_its_host_by_one() {
     let steps = tiny();
     let log = shiviz::shiviz(&whole(&steps));
-    expect![[r##"
+    expect![[r#"
         (?<host>\S+) (?<clock>\{[^}]*\}) (?<event>.*)
 
         n0 {"n0":1} 0.000000000 boot boots
         n1 {"n1":1} 0.000000000 boot boots
-        world {"world":1} 0.001000000 fault crash n3; #1
+        world {"world":1} 0.001000000 fault crash {n3}
         n0 {"n0":2} 0.002000000 timer Tick
         n0 {"n0":3} 0.002000000 send to n1 Ask { a: 1 }
         n0 {"n0":4} 0.002000000 send to n2 Ask { a: 1 }
@@ -163,13 +163,13 @@ fn a_vector_clock_dominates_that_of_the_send_and_counts_its_host_by_one() {
         n0 {"n0":5} 0.002000000 send to n3 Ask { a: 1 }
         n1 {"n0":3,"n1":2} 0.003000000 deliver from n0 Ask { a: 1 }
         n1 {"n0":3,"n1":3} 0.003000000 send to n0 Yes(1)
-        world {"n0":4,"world":3} 0.003000000 alter n1 → n0 damaged on the way
+        world {"n0":4,"world":3} 0.003000000 alter n1 → n0 corrupted in transit
         n3 {"n0":5,"n3":1} 0.004000000 deliver from n0 Ask { a: 1 }
         n3 {"n0":5,"n3":2} 0.004000000 lose is down
         n0 {"n0":6,"n1":3} 0.005000000 deliver from n1 Yes(2)
         n0 {"n0":7,"n1":3} 0.005000000 landmark Leader { term: 1 }
-        n0 {"n0":8,"n1":3} 0.005000000 send to n1 Bye
-    "##]]
+        n0 {"n0":8,"n1":3} 0.005000000 send to n1 Bye; #1
+    "#]]
     .assert_eq(&log);
     let clocks_of_all = clocks(&log);
     for message in whole(&steps).messages {

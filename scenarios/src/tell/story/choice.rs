@@ -19,12 +19,16 @@ const LAST_MESSAGES: usize = 12;
 pub(super) const LAST_FILE_CALLS: usize = 12;
 const LAST_PRINTED_LINES: usize = 6;
 
-/// So many calls on files and printed lines follow what a fault has done, since they are the recovery.
+/// So many calls on files and printed lines of a node follow what a fault has done to it, and a call that has failed.
 const FIRST_AFTER_EFFECT: usize = 6;
+const FIRST_AFTER_FAILURE: usize = 2;
 
-/// The rows of all cited operations together, and the least for each.
-const ROWS_OF_OPERATIONS: usize = 60;
-const LEAST_OF_AN_OPERATION: usize = 8;
+/// The last cited operation mostly finds what the others have caused. So it gets few rows, and they share many.
+const ROWS_OF_LAST_OPERATION: usize = 12;
+const ROWS_OF_OTHERS: usize = 48;
+
+/// Only so many rows after a request are considered for its operation.
+const NEAR: usize = 200;
 
 /// What becomes of a row.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -44,9 +48,32 @@ pub(super) fn places(rows: &[Row<'_>], cited: &Cited) -> Vec<Place> {
     }
 }
 
-/// Whether no story leaves the row out.
-fn is_essential(row: &Row<'_>) -> bool {
-    row.step.kind == StepKind::Fault || row.is_effect()
+/// The rows that no story leaves out: the faults, what they have done, and how a node goes on after a call has failed.
+fn essential(rows: &[Row<'_>]) -> BTreeSet<usize> {
+    let (mut places, mut failed) = (BTreeSet::new(), BTreeSet::new());
+    for (at, row) in rows.iter().enumerate() {
+        if row.step.kind == StepKind::Fault {
+            failed.clear();
+        }
+        if row.step.kind == StepKind::Fault || row.is_effect() {
+            places.insert(at);
+        }
+
+        // A full disk can fail thousands of calls on one file.
+        if row.failed_file().is_some_and(|file| failed.insert((row.step.node, file))) {
+            places.insert(at);
+            places.extend(next_of_node(rows, at).take(FIRST_AFTER_FAILURE));
+        }
+    }
+    places
+}
+
+/// The later calls on files and printed lines of the node of a row.
+fn next_of_node(rows: &[Row<'_>], place: usize) -> impl Iterator<Item = usize> {
+    (place + 1..rows.len()).filter(move |at| {
+        let row = &rows[*at];
+        row.step.node == rows[place].step.node && (row.is_file_call() || row.is_printed())
+    })
 }
 
 fn up_to_the_end(rows: &[Row<'_>]) -> Vec<Place> {
@@ -61,7 +88,8 @@ fn up_to_the_end(rows: &[Row<'_>]) -> Vec<Place> {
         return places;
     }
 
-    let mut near = after_effects(rows);
+    let essential = essential(rows);
+    let mut near = &essential | &after_effects(rows);
     near.extend(before_faults(rows, |_| true));
     near.extend(last_of_each_sort(rows, 0..rows.len(), true));
     for (at, row) in rows.iter().enumerate() {
@@ -78,7 +106,7 @@ fn up_to_the_end(rows: &[Row<'_>]) -> Vec<Place> {
     for (turn, at) in all.iter().enumerate() {
         let is_kept =
             (start..start + MOST_ROWS / 2).contains(&turn) || turn + MOST_ROWS / 2 >= all.len();
-        if !is_kept && !is_essential(&rows[*at]) {
+        if !is_kept && !essential.contains(at) {
             places[*at] = Place::Gap;
         }
     }
@@ -86,35 +114,46 @@ fn up_to_the_end(rows: &[Row<'_>]) -> Vec<Place> {
 }
 
 fn around_operations(rows: &[Row<'_>], cited: &Cited) -> Vec<Place> {
-    let mut spans = Vec::new();
-    for number in &cited.numbers {
-        let mut own =
-            (0..rows.len()).filter(|at| rows[*at].operation().is_some_and(|it| it.0 == *number));
-        let Some(first) = own.next() else { continue };
-        spans.push(first..own.next_back().map_or(rows.len(), |last| last + 1));
-    }
-    let end = spans.iter().map(|span| span.end).max().unwrap_or(rows.len());
-    let rows_so_far = &rows[..end];
+    let end = rows.iter().rposition(|row| cited.has(row.step)).map_or(rows.len(), |last| last + 1);
+    let told = &rows[..end];
+    let mut shown = &essential(told) | &after_effects(told);
+    shown.extend(before_faults(told, Row::takes_down));
 
-    let mut shown = after_effects(rows_so_far);
-    shown.extend(before_faults(rows_so_far, Row::takes_down));
-    let each = (ROWS_OF_OPERATIONS / spans.len().max(1)).max(LEAST_OF_AN_OPERATION);
-    for span in spans {
-        shown.extend(last_of_each_sort(rows, 0..span.start, false));
-        shown.extend(within(rows, span, each));
+    let spans = spans(told, cited);
+    for (turn, span) in spans.iter().enumerate() {
+        let others = spans.len() - 1;
+        let most = if turn == others { ROWS_OF_LAST_OPERATION } else { ROWS_OF_OTHERS / others };
+        shown.extend(last_of_each_sort(told, 0..span.start, false));
+        shown.extend(within(told, span.clone(), most));
     }
+    shown.extend(
+        (0..end).filter(|at| told[*at].step.kind == StepKind::Boot || cited.has(told[*at].step)),
+    );
 
-    let mut places = vec![Place::Gap; rows.len()];
-    for (at, row) in rows_so_far.iter().enumerate() {
-        if shown.contains(&at)
-            || is_essential(row)
-            || row.step.kind == StepKind::Boot
-            || cited.has(row.step)
-        {
-            places[at] = Place::Shown;
-        }
+    let mut places = Vec::new();
+    for (at, row) in rows.iter().enumerate() {
+        // Printed lines read as a log, which a mark between each two would tear apart.
+        let neighbours = [shown.range(..at).next_back(), shown.range(at..).next()];
+        let is_within_log = neighbours.iter().all(|it| it.is_some_and(|at| rows[*at].is_printed()));
+        places.push(match shown.contains(&at) {
+            true => Place::Shown,
+            false if row.is_message() || is_within_log => Place::Dropped,
+            false => Place::Gap,
+        });
     }
     places
+}
+
+/// The rows during which each cited operation may act, in the order of their beginnings.
+fn spans(rows: &[Row<'_>], cited: &Cited) -> Vec<Range<usize>> {
+    let mut spans = Vec::new();
+    for (first, row) in rows.iter().enumerate().filter(|(_, row)| cited.has(row.step)) {
+        let Some((number, Stage::Asked(_))) = row.operation() else { continue };
+        // One that has not succeeded may still take effect after its client has given up.
+        let success = rows.iter().position(|it| it.operation() == Some((number, Stage::Succeeded)));
+        spans.push(first..success.map_or(rows.len(), |last| last + 1));
+    }
+    spans
 }
 
 /// The last printed lines in a span since its last fault, and perhaps its last calls on files.
@@ -130,20 +169,10 @@ fn before_faults<'a>(rows: &[Row<'a>], has_calls: fn(&Row<'a>) -> bool) -> Vec<u
     faults.flat_map(|at| last_of_each_sort(rows, 0..at, has_calls(&rows[at]))).collect()
 }
 
-/// The next calls on files and printed lines of each node that a fault has harmed.
+/// How each node that a fault has harmed begins to recover.
 fn after_effects(rows: &[Row<'_>]) -> BTreeSet<usize> {
-    let (mut places, mut left) = (BTreeSet::new(), std::collections::BTreeMap::new());
-    for (at, row) in rows.iter().enumerate() {
-        if row.is_effect() {
-            left.insert(row.step.node, FIRST_AFTER_EFFECT);
-        } else if let Some(count @ 1..) = left.get_mut(&row.step.node)
-            && (row.is_file_call() || row.is_printed())
-        {
-            *count -= 1;
-            places.insert(at);
-        }
-    }
-    places
+    let effects = (0..rows.len()).filter(|at| rows[*at].is_effect());
+    effects.flat_map(|at| next_of_node(rows, at).take(FIRST_AFTER_EFFECT)).collect()
 }
 
 /// The most telling of the rows while an operation is open: printed lines, then what its host does, then the rest.
@@ -155,11 +184,10 @@ fn within(rows: &[Row<'_>], span: Range<usize>, most: usize) -> Vec<usize> {
     };
 
     let (mut ranked, mut seen) = (Vec::new(), BTreeSet::new());
-    for at in span {
+    for at in span.take(NEAR) {
         let row = &rows[at];
-        // Heartbeats repeat, and say nothing new.
-        let is_repeated = matches!(row.act(), Some(Act::Receives(..)))
-            && !seen.insert((row.step.node, row.text()));
+        // Heartbeats and errors repeat, and say nothing new.
+        let is_repeated = !row.is_file_call() && !seen.insert((row.step.node, row.text()));
         let rank = match row.step.node {
             _ if row.operation().is_some() || is_repeated => continue,
             _ if row.is_printed() || matches!(row.act(), Some(Act::Other(_) | Act::Resets(..))) => {

@@ -51,6 +51,8 @@ pub struct Description<P: Protocol> {
     pub clients_reach_both_sides: bool,
     /// Whether the fault `deploy` stops nodes gracefully. Otherwise they crash.
     pub deploys_gracefully: bool,
+    /// Whether its nodes start real processes, so that a search can try only a few seeds.
+    pub starts_processes: bool,
     /// Whether a node that is stopped leaves the cluster, and joins it again when it restarts. All nodes learn of both as
     /// of an operator's wish.
     pub leaves_on_stop: bool,
@@ -73,6 +75,7 @@ impl<P: Protocol> Default for Description<P> {
             clients_keep_connections: false,
             clients_reach_both_sides: false,
             deploys_gracefully: false,
+            starts_processes: false,
             leaves_on_stop: false,
         }
     }

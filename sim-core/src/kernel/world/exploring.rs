@@ -410,7 +410,10 @@ impl World<'_> {
                 format!(
                     "{}: {}",
                     own(instance),
-                    self.protocol.describe(Subject::Timer(timer), true).0.to_string()
+                    Detail::of(
+                        Subject::Timer(timer),
+                        self.protocol.describe(Subject::Timer(timer), true).0
+                    )
                 )
             }
             Next::Retry(place) => {

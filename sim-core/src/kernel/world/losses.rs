@@ -14,7 +14,7 @@ impl World<'_> {
         let is_asked = self.contract.promise.includes(NO_LOST_WRITE)
             || self.setup.check.iter().any(|it| it == NO_LOST_WRITE);
         let is_checked = is_asked && self.facts.knows_writes && self.setup.judges == Checkers::All;
-        self.durability = is_checked.then(Box::default);
+        self.durability = is_checked.then(|| Box::new(Durability::new(self.facts.term)));
     }
 
     pub(super) fn note_acknowledgement(&mut self, op: OpId) {

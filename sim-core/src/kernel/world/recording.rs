@@ -120,7 +120,7 @@ impl World<'_> {
     #[cold]
     pub(super) fn show_input(&mut self, instance: InstanceId, input: Option<&Input>) {
         let node = self.nodes[instance.index()].identity;
-        let described = |subject| self.protocol.describe(subject, true).0;
+        let described = |subject| Detail::of(subject, self.protocol.describe(subject, true).0);
         let mut ends = None;
         let (kind, detail) = match input.copied() {
             None => (StepKind::Boot, Detail::Boot),
@@ -182,7 +182,8 @@ impl World<'_> {
             }
             Content::Of(subject) => {
                 let is_read = sink.as_mut().map_or(contents.is_none(), |sink| sink.reads(&step));
-                self.protocol.describe(subject, is_read)
+                let (traced, value) = self.protocol.describe(subject, is_read);
+                (Detail::of(subject, traced), value)
             }
         };
         match (contents, sink) {
