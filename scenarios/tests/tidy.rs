@@ -419,7 +419,8 @@ fn literal_paths(code: &str) -> Vec<String> {
 /// A misspelt path would silently give no value.
 #[test]
 fn above_the_loader_keys_are_named_by_their_declarations() {
-    let above = ["commands/", "findings/", "search/", "tell/", "output/", "study/", "short_form"];
+    let above =
+        ["commands/", "findings/", "runs/", "search/", "tell/", "output/", "study/", "short_form"];
     for (path, code) in code_of_scenarios() {
         if above.iter().any(|folder| path.starts_with(folder)) {
             assert_eq!(literal_paths(&code), [""; 0], "{path}: use a key of `base::key`");
@@ -452,8 +453,16 @@ fn parts_exchange_no_text_and_no_json() {
         }
 
         let is_loader = ["base/", "load/", "systems/"].iter().any(|it| path.starts_with(it));
-        let reads_tree = code.contains("protocol_of(") || code.contains("simulation.config()");
-        assert!(is_loader || !reads_tree, "{path}: use `Point::setting`");
+        let of_trees = [
+            "protocol_of(",
+            "simulation.config()",
+            "simulation.load()",
+            ".resolved()[",
+            ".at(&point.resolved())",
+            ".at(&resolved)",
+        ];
+        let reads_tree = of_trees.iter().any(|it| code.contains(it));
+        assert!(is_loader || !reads_tree, "{path}: use `Point::get`");
     }
 }
 

@@ -353,8 +353,8 @@ impl Aggregate {
             if out.nodes < fewest.nodes { out } else { fewest },
         ]);
         self.messages_seen |= outcome.messages_seen;
-        for (timer, fired) in &outcome.timers {
-            *self.timers.entry(timer.clone()).or_default() |= fired;
+        for timer in &outcome.timers {
+            *self.timers.entry(timer.name.clone()).or_default() |= timer.has_fired;
         }
     }
 

@@ -19,6 +19,7 @@ use sim_core::id::NodeId;
 use sim_core::injected::Injected;
 use sim_core::meaning::Described;
 use sim_core::meaning::steady;
+use sim_core::outcome::TimerUse;
 use sim_core::outcome::{
     Bucket, FaultEvent, Judgement, Measure, Metric, Metrics, OutOfUse, Outcome, PropertyOutcome,
     RegionRequests, Unjudged, Verdict, ViolationEvent,
@@ -173,7 +174,7 @@ struct Judged {
     is_cut: bool,
     out_of_use: OutOfUse,
     messages_seen: u64,
-    timers: Vec<(String, bool)>,
+    timers: Vec<TimerUse>,
 }
 
 const JUDGEMENTS: [Judgement; 3] = [Judgement::Kept, Judgement::Broken, Judgement::NotJudged];
@@ -243,7 +244,7 @@ impl Writer {
         self.number(since.map_or(0, |since| since.as_nanos() + 1));
         self.number(outcome.messages_seen);
         self.number(outcome.timers.len() as u64);
-        for (timer, fired) in &outcome.timers {
+        for TimerUse { name: timer, has_fired: fired } in &outcome.timers {
             self.text(timer);
             self.number(u64::from(*fired));
         }
@@ -397,7 +398,8 @@ impl Reader<'_> {
             since: self.number()?.checked_sub(1).map(Time::from_nanos),
         };
         let messages_seen = self.number()?;
-        let timers = self.list(|from| Some((from.text()?, from.flag()?)))?;
+        let timers =
+            self.list(|from| Some(TimerUse { name: from.text()?, has_fired: from.flag()? }))?;
         let unjudged = self.list(|from| {
             Some(Unjudged { reason: interned(&from.text()?), requests: from.number()? })
         })?;

@@ -28,6 +28,13 @@ impl<T: DeserializeOwned> Key<T> {
         T::deserialize(Some(value).filter(|value| !value.is_null())?).ok()
     }
 
+    /// The same for a key that the problem adds to `[workload]`.
+    pub(crate) fn in_load(&self, simulation: &dyn Simulation) -> Option<T> {
+        let name = self.path.strip_prefix("workload.").expect("it is a key of the workload");
+        let load = serde_json::to_value(simulation.load()).expect("settings can be written");
+        T::deserialize(load.get(name).filter(|value| !value.is_null())?).ok()
+    }
+
     /// Its value in resolved settings; `None` if they lack it.
     pub(crate) fn of(&self, settings: &Json) -> Option<T> {
         T::deserialize(Some(self.at(settings)).filter(|value| !value.is_null())?).ok()
@@ -282,6 +289,7 @@ keys! {
     CALL_RETRIES = "workload.call_retries": u64;
     CALL_TIMEOUT = "workload.call_timeout": Duration;
     CASCADE = "workload.cascade": Vec<Json>;
+    CLIENT_BATCH = "workload.client_batch": u64;
     CLIENT_PLACEMENT = "workload.client_placement": Json;
     CLIENTS = "workload.clients": u64;
     CLIENTS_AT = "workload.clients_at": String;
@@ -291,6 +299,7 @@ keys! {
     DOWN_FOR = "workload.down_for": Duration;
     IMPARTIAL = "workload.impartial": bool;
     KEYS = "workload.keys": u64;
+    KILOBYTE_COST = "workload.kilobyte_cost": Duration;
     WORKLOAD_MEMBERS = "workload.members": Vec<Json>;
     MISLEADING = "workload.misleading": Vec<Json>;
     OBEYS_RETRY_AFTER = "workload.obeys_retry_after": bool;
@@ -311,9 +320,12 @@ keys! {
     COMPARE_AND_SETS = "workload.compare_and_sets": Ratio;
     ALL_SERVE = "protocol.all_serve": bool;
     REMOVES = "workload.removes": Ratio;
+    REQUESTS = "workload.requests": u64;
     RETRY = "workload.retry": String;
+    SEND_COST = "workload.send_cost": Duration;
     START = "workload.start": Duration;
     STEP = "workload.step": String;
+    TCP = "workload.tcp": bool;
     THINK = "workload.think": Duration;
     THINKING = "workload.thinking": Json;
     TIMEOUT = "workload.timeout": Duration;

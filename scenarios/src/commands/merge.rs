@@ -207,9 +207,8 @@ fn common(folders: &[PathBuf]) -> Result<(PlanFile, Vec<String>), Error> {
 
 /// The digests of the files that the commands of a sweep name.
 fn files_of(recipe: &PlanFile, dir: &Path) -> BTreeMap<String, String> {
-    let first =
-        recipe.plan_in(dir, None).ok().and_then(|plan| Some(plan.points.first()?.resolved()));
-    first.and_then(|it| serde_json::from_value(key::FILES.at(&it).clone()).ok()).unwrap_or_default()
+    let plan = recipe.plan_in(dir, None).ok();
+    plan.and_then(|plan| plan.points.first()?.at(key::FILES.path)).unwrap_or_default()
 }
 
 /// Whether two folders hold runs of one experiment. Builds may call it by different ids; then this

@@ -22,7 +22,7 @@ use crate::load::draft::compared::{COMPARED, LOAD};
 use crate::load::draft::file::FORMAT_KEY;
 use crate::load::draft::scenario::apply_edit;
 use crate::load::grid::{Axis, SIDES, axis};
-use crate::load::point::{Point, at, entry, inline, plain, settings};
+use crate::load::point::{Point, entry, inline, plain, settings};
 use crate::load::program::seen_from;
 use crate::load::scenario::{self, Scenario};
 use crate::load::variant::{SET, Variant};
@@ -189,7 +189,7 @@ fn write_common_load(root: &mut Settings, scenarios: &[Scenario]) {
             let is_of_load = LOAD.contains(&path.as_str()) && first_step(path) == "workload";
             if is_of_load
                 && root.at(path).is_none()
-                && let Some(value) = at(&point.resolved(), path)
+                && let Some(value) = &point.at::<serde_json::Value>(path)
             {
                 let _ = splice(root, path, Origin(0), settings(value));
             }

@@ -82,10 +82,7 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         columns
             .insert(0, Column::occasional("block interval", Described::BLOCK_INTERVAL.metric.name));
     }
-    let is_benchmark = || {
-        let resolved = point.resolved();
-        !key::WARM_UP.at(&resolved).is_null() || !key::PAYLOAD.at(&resolved).is_null()
-    };
+    let is_benchmark = || point.get(key::WARM_UP).is_some() || point.get(key::PAYLOAD).is_some();
     if point.entry.problem == "log" && point.simulation.facts().signing.is_some() && is_benchmark()
     {
         columns.push(Column::occasional("finality", Described::FINALITY.metric.name));
@@ -145,11 +142,12 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
     }
     // Jobs have a column of their own for model calls.
     if !point.measures("tokens_per_job_ratio") {
-        let load = serde_json::to_value(point.simulation.load()).unwrap_or_default();
         for (key, label, metric) in
-            [("price", "cost", "price_units"), ("tokens", "tokens", "tokens_count")]
+            [(key::PRICE, "cost", "price_units"), (key::TOKENS, "tokens", "tokens_count")]
         {
-            if load[key].is_array() && columns.iter().all(|column| column.metric != metric) {
+            if point.of_load(key).is_some_and(|each| each.is_array())
+                && columns.iter().all(|column| column.metric != metric)
+            {
                 columns.insert(columns.len().min(1), Column::occasional(label, metric).as_mean());
             }
         }
@@ -365,11 +363,11 @@ fn options(sample: &[Observation], point: Option<&Point>, runs: u64) -> Vec<(Str
     let mut groups = grouped(sample.iter().map(|seen| (seen, seen.value as usize)));
     groups.sort_by_key(|(own, index)| (std::cmp::Reverse(own.len()), *index));
     let recorded = point.and_then(|point| point.answers.as_ref());
-    let resolved = point.map(Point::resolved).unwrap_or_default();
+    let written = point.and_then(|point| point.get(key::OPTIONS)).unwrap_or_default();
     let name = |index: usize| {
         let named = match recorded {
             Some(answers) => answers.table().texts.get(index).map(String::as_str),
-            None => key::OPTIONS.at(&resolved)[index].as_str(),
+            None => written.get(index).map(String::as_str),
         };
         named.map_or_else(|| format!("option {index}"), str::to_owned)
     };

@@ -213,7 +213,8 @@ pub(crate) fn rate(side: &Side, verdict: Verdict) -> Proportion {
 fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
     let Some(About { settings, .. }) = &side.about else { return false };
     // Lost messages also make a leader back off.
-    let is_lossless = key::LOSS.at(settings) == "0%" && !side.points[point].0.contains("loss");
+    let is_lossless = key::LOSS.of(settings).is_some_and(|loss| loss.is_never())
+        && !side.points[point].0.contains("loss");
     let is_fault_free = settings[key::FAULT.path].as_array().is_none_or(Vec::is_empty)
         && (is_lossless || side.points[point].0.contains("rate"));
     let requests = CensoredSample::new(sample(side, point, "ops_count")).median();

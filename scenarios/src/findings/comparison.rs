@@ -18,7 +18,7 @@ use crate::base::lists::distinct;
 use crate::base::registry::{self, kind_of_answer};
 use crate::base::status::Status;
 use crate::load::expect::Stat;
-use crate::load::point::{Point, at};
+use crate::load::point::Point;
 use crate::load::question::is_latency;
 use crate::load::tolerance::Tolerance;
 use crate::runs::plan::Plan;
@@ -68,7 +68,7 @@ impl About {
         Some(Self {
             problem: first.entry.problem,
             clients_on_network: first.entry.traits.clients_on_network
-                || at(&first.resolved(), key::CLIENTS_AT.path).is_some_and(|at| at == "network"),
+                || first.get(key::CLIENTS_AT).is_some_and(|at| at == "network"),
             survives,
             settings: first.resolved.clone(),
         })

@@ -9,7 +9,6 @@ use sim_core::fault::FaultKind::{
 };
 use sim_core::harm::{Count, Harm};
 use sim_core::meaning::Described;
-use sim_core::time::Duration;
 
 use crate::base::key;
 use crate::load::opinions::vetoed_options;
@@ -86,10 +85,9 @@ impl Amount {
             }
             // Any change takes a period to spread.
             Count::Sizes(_) if harm.metric == Some(VIEWS_UNEQUAL) => {
-                let period = key::PERIOD.slot(&mut point.resolved()).take();
-                serde_json::from_value::<Duration>(period).ok()?.as_millis_f64()
+                point.get(key::PERIOD)?.as_millis_f64()
             }
-            Count::Above(_, key) => point.resolved()[key::WORKLOAD.path][key].as_f64()?,
+            Count::Above(_, key) => point.at(&format!("workload.{key}"))?,
             _ => 0.0,
         };
         let is_hit = |seen: &&Observation| match harm.count {
@@ -118,7 +116,7 @@ impl Amount {
 pub(crate) fn has_default(point: &Point) -> bool {
     let is_assumed = point.derived.assumed.iter().any(|it| it.path == key::DEFAULT.path);
     point.is_vote()
-        && (point.document().at(key::DEFAULT.path).is_some() || is_assumed)
+        && (point.has(key::DEFAULT) || is_assumed)
         && point.derived.dropped.iter().all(|it| it.setting != key::DEFAULT.path)
 }
 

@@ -96,7 +96,7 @@ fn missed_quorum(point: &Point, left: u32) -> Option<String> {
     }
     let mut missed = Vec::new();
     for (kind, key) in [("read", key::READ_QUORUM), ("write", key::WRITE_QUORUM)] {
-        let size = key.at(&point.resolved()).as_u64()?;
+        let size = point.get(key)?;
         missed.extend((size > u64::from(left)).then(|| format!("no {kind} quorum of {size}")));
     }
     let nodes =

@@ -62,16 +62,17 @@ impl LostQuorum {
     /// What the members of the group are.
     pub(crate) fn members(self, point: &Point) -> &'static str {
         let [left, size] = self.nodes.map(u64::from);
-        let resolved = point.resolved();
-        let quorum = key::VOTER_QUORUM.at(&resolved).as_u64().unwrap_or(0).max(size / 2 + 1);
+        let quorum = point.get(key::VOTER_QUORUM).unwrap_or(0).max(size / 2 + 1);
         // Beside a controller or a keeper, only some of the nodes may be able to take over.
         let has_service =
             point.simulation.facts().controller.is_some() || services(point.entry) > 0;
         match point.entry.problem {
             "register" => "replicas",
-            _ if key::VOTING_POWER.at(&resolved).is_array() => "votes",
+            _ if point.get(key::VOTING_POWER).is_some() => "votes",
             // The copies may be as many as these voters, so the numbers do not tell which group it is.
-            _ if key::PROTOCOL_VOTERS.at(&resolved).is_array() => "required nodes",
+            _ if point.get(key::PROTOCOL_VOTERS).is_some_and(|it| it.is_array()) => {
+                "required nodes"
+            }
             _ if point.voters().len() as u64 == size && left < quorum => "voters",
             _ if has_service => "eligible nodes",
             _ => "voters",

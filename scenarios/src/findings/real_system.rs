@@ -3,7 +3,6 @@
 use records::aggregate::Aggregate;
 use sim_core::fault::{Fault, FaultSpec, When};
 use sim_core::target::Target;
-use sim_core::time::Duration;
 
 use crate::base::key;
 use crate::load::copies::{Copies, Nodes};
@@ -43,12 +42,13 @@ pub(crate) fn validations(points: &[Point]) -> Vec<String> {
 /// The longest time for which some key can lack a quorum, if any nodes share keys.
 fn without_quorum_millis(point: &Point) -> f64 {
     let faults = &point.simulation.setup().faults;
-    let (copies, resolved) = (Copies::of(point), point.resolved());
-    let has_levels =
-        key::READ_LEVELS.at(&resolved).as_object().is_some_and(|levels| !levels.is_empty());
-    let read_quorum = key::READ_QUORUM.at(&resolved).as_u64().filter(|_| !has_levels).unwrap_or(1);
+    let copies = Copies::of(point);
+    let has_levels = point
+        .get(key::READ_LEVELS)
+        .is_some_and(|levels| levels.as_object().is_some_and(|it| !it.is_empty()));
+    let read_quorum = point.get(key::READ_QUORUM).filter(|_| !has_levels).unwrap_or(1);
 
-    let start_up: Duration = key::START_UP.of(&resolved).unwrap_or_default();
+    let start_up = point.get(key::START_UP).unwrap_or_default();
     let length = |spec: &FaultSpec| match (spec.lasts, &spec.fault) {
         (None, _) => f64::INFINITY,
         (Some(lasts), Fault::Crash { .. }) => (lasts.max + start_up).as_millis_f64(),

@@ -4,7 +4,6 @@ use records::aggregate::Aggregate;
 use sim_core::time::Duration;
 
 use crate::base::diagnostic::clean;
-use crate::base::values::at;
 use crate::load::mechanism::Requirement;
 use crate::load::point::Point;
 
@@ -51,10 +50,9 @@ fn missed(requirement: &Requirement, point: &Point, aggregate: &Aggregate) -> Op
         return Some(untested);
     }
 
-    let resolved = point.resolved();
-    let Some(Ok(lasts)) =
-        at(&resolved, requirement.load_outlasts.as_ref()?)?.as_str().map(str::parse::<Duration>)
-    else {
+    let path = requirement.load_outlasts.as_ref()?;
+    point.at::<serde::de::IgnoredAny>(path)?;
+    let Some(lasts) = point.at::<Duration>(path) else {
         return Some(untested);
     };
     let load_ends = point.simulation.workload().until.unwrap_or(point.simulation.setup().horizon);

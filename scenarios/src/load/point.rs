@@ -181,8 +181,7 @@ impl Point {
 
     /// The requests that one operation of a client stands for.
     pub(crate) fn client_batch(&self) -> u32 {
-        let load = serde_json::to_value(self.simulation.load()).unwrap_or_default();
-        load["client_batch"].as_u64().map_or(1, |count| count as u32)
+        self.of_load(key::CLIENT_BATCH).map_or(1, |count| count as u32)
     }
 
     /// Whether its runs measure the outage of single clients, since a partition can separate them.
@@ -219,7 +218,7 @@ impl Point {
 
     /// Whether its agents read before they think and write.
     pub(crate) fn has_steps(&self) -> bool {
-        self.resolved()["workload"]["step"].as_str().is_some_and(|step| step != "request")
+        self.of_load(key::STEP).is_some_and(|step| step != "request")
     }
 
     /// The names of its nodes: those of its team, or of the recorded agents on its panel.
@@ -302,7 +301,35 @@ impl Point {
         key.in_protocol(self.simulation.as_ref())
     }
 
-    /// The same for a key whose name the protocol declares.
+    /// The same for a key that the problem adds to `[workload]`.
+    pub(crate) fn of_load<T: serde::de::DeserializeOwned>(&self, key: Key<T>) -> Option<T> {
+        key.in_load(self.simulation.as_ref())
+    }
+
+    /// Some keys of `[workload]`, as the type that has them. Its other fields have their defaults.
+    pub(crate) fn some_of_load<T: serde::de::DeserializeOwned + Default>(
+        &self,
+        paths: &[&str],
+    ) -> T {
+        let (resolved, mut own) = (self.resolved(), serde_json::Map::new());
+        for path in paths {
+            let name = path.strip_prefix("workload.").expect("it is a key of the workload");
+            own.extend(at(&resolved, path).map(|value| (name.to_owned(), value.clone())));
+        }
+        serde_json::from_value(own.into()).unwrap_or_default()
+    }
+
+    /// The value of a key that may also be a word, if it is a number.
+    pub(crate) fn number(&self, key: Key<Json>) -> Option<u64> {
+        self.get(key)?.as_u64()
+    }
+
+    /// The value at a path that a protocol or a problem declares.
+    pub(crate) fn at<T: serde::de::DeserializeOwned>(&self, path: &str) -> Option<T> {
+        T::deserialize(at(&self.resolved(), path)?).ok()
+    }
+
+    /// The value of a key of `[protocol]` whose name the protocol declares.
     pub(crate) fn setting_named<T: serde::de::DeserializeOwned>(&self, name: &str) -> Option<T> {
         T::deserialize(&key::protocol_of(self.simulation.as_ref())[name]).ok()
     }

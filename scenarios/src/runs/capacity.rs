@@ -15,6 +15,7 @@ use sim_core::meaning::steady;
 use sim_core::outcome::{Metrics, Outcome};
 
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::pool::pool;
 use crate::base::seeds::Seeds;
 use crate::load::curve::{RATE, rounded};
@@ -220,7 +221,7 @@ pub(super) fn seeds(all: &Seeds) -> Vec<u64> {
 /// A point with another rate, and with further changes.
 pub(super) fn at_rate(point: &Point, rate: f64, changes: &[(&str, Json)]) -> Result<Point, Error> {
     let mut document = point.resolved();
-    document["workload"]["rate"] = json!(format!("{rate}/s"));
+    *key::RATE.slot(&mut document) = json!(format!("{rate}/s"));
     for (path, value) in changes {
         *path.split('.').fold(&mut document, |table, key| &mut table[key]) = value.clone();
     }

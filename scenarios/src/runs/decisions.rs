@@ -138,7 +138,7 @@ fn options(point: &Point, seed: u64) -> Option<Vec<String>> {
         let options = table.ballot_options(question, &mut given, seats.has_grades);
         Some(options.iter().map_while(|it| table.texts.get(*it as usize).cloned()).collect())
     } else {
-        serde_json::from_value(point.resolved()["workload"]["options"].take()).ok()
+        point.get(key::OPTIONS)
     }
 }
 

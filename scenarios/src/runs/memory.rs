@@ -5,6 +5,7 @@
 use records::guard::guarded;
 use serde_json::json;
 
+use crate::base::key;
 use crate::base::stopwatch::Stopwatch;
 use crate::load::point::{Point, build, settings};
 
@@ -70,15 +71,15 @@ fn extrapolated([half, last]: [f64; 2], measured: u32, nodes: u32) -> f64 {
 /// The same scenario with fewer nodes, and without faults, which may name the others.
 pub(super) fn smaller(point: &Point, nodes: u32, most_events: u64) -> Option<Point> {
     let mut root = point.resolved();
-    for key in ["clients", "requests"] {
-        if root["workload"][key] == root["protocol"]["nodes"] {
-            root["workload"][key] = json!(nodes);
+    for key in [key::CLIENTS, key::REQUESTS] {
+        if key.of(&root) == key::NODES.of(&root) {
+            *key.slot(&mut root) = json!(nodes);
         }
     }
-    root["protocol"]["nodes"] = json!(nodes);
-    root["fault"] = json!([]);
-    let events = root["limits"]["events"].as_u64().unwrap_or(most_events);
-    root["limits"]["events"] = json!(events.min(most_events));
+    *key::NODES.slot(&mut root) = json!(nodes);
+    *key::FAULT.slot(&mut root) = json!([]);
+    let events = key::EVENTS.of(&root).unwrap_or(most_events);
+    *key::EVENTS.slot(&mut root) = json!(events.min(most_events));
     build(&point.scenario, settings(&root), Vec::new()).ok()
 }
 

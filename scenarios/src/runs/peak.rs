@@ -75,7 +75,7 @@ pub(crate) fn highest_rate(point: &Point) -> f64 {
 
 /// Whether the scenario itself says when the load ends.
 pub(crate) fn has_fixed_length(point: &Point) -> bool {
-    point.derived.assumed.iter().all(|it| it.path != "workload.until")
+    point.derived.assumed.iter().all(|it| it.path != key::UNTIL.path)
 }
 
 /// A rate to so many digits.
@@ -139,8 +139,8 @@ pub(crate) fn search(
     trials.needs.first_latency = if point.entry.problem == "log" { 2.0 } else { 0.5 } * latency;
 
     // No rate above these is carried: with a stable leader, and if all replicas share the work.
-    let (setup, load) = (point.simulation.setup(), json!(point.simulation.load()));
-    let payload = load["payload"].as_u64().unwrap_or(0) * u64::from(batch);
+    let setup = point.simulation.setup();
+    let payload = point.number(key::PAYLOAD).unwrap_or(0) * u64::from(batch);
     let of_leader = trials.batch / seconds(time_of_operation(&setup.cost, payload, setup.nodes));
     let bounds = [1, setup.nodes].map(|nodes| CLEARLY_MORE * of_leader * f64::from(nodes));
 
@@ -289,7 +289,7 @@ impl Trials<'_> {
             shorter.extend((!point.simulation.setup().faults.is_empty()).then(|| in_halves(1)));
         }
         let of_clients =
-            ("workload.timeout".to_owned(), json!(point.simulation.workload().timeout * 8));
+            (key::TIMEOUT.path.to_owned(), json!(point.simulation.workload().timeout * 8));
         let patient = Vec::from_iter(self.repeats.then_some(of_clients));
 
         for (change, settings) in [
@@ -342,9 +342,9 @@ impl Trials<'_> {
             (self.point.simulation.workload().start, self.longest(rate).min(patience));
         let until = start + Duration::from_millis((longest * 1e3).ceil() as u64);
         changes.extend([
-            ("limits.events", json!(self.most_events(rate * longest / self.batch))),
-            ("workload.warm_up", json!("0s")),
-            ("workload.until", json!(until)),
+            (key::EVENTS.path, json!(self.most_events(rate * longest / self.batch))),
+            (key::WARM_UP.path, json!("0s")),
+            (key::UNTIL.path, json!(until)),
             // What becomes of a backlog does not matter here.
             ("horizon", json!(until)),
             ("gst", json!("never")),
@@ -407,7 +407,7 @@ impl Trials<'_> {
     /// The limit on the events of a trial, unless the scenario has its own. In some protocols all nodes tell all others.
     fn most_events(&self, operations: f64) -> u64 {
         let setup = self.point.simulation.setup();
-        if self.point.derived.assumed.iter().all(|it| it.path != "limits.events") {
+        if self.point.derived.assumed.iter().all(|it| it.path != key::EVENTS.path) {
             return setup.limits.events;
         }
         let nodes = u64::from(setup.nodes);
@@ -419,7 +419,7 @@ impl Trials<'_> {
     fn idle_latency(&self) -> Result<f64, Error> {
         let rate = round(FEW_OPERATIONS * self.batch / length(self.point), 2);
         let limit = self.most_events(FEW_OPERATIONS);
-        let changes = [("limits.events", json!(limit)), ("workload.warm_up", json!("0s"))];
+        let changes = [(key::EVENTS.path, json!(limit)), (key::WARM_UP.path, json!("0s"))];
         let point = at_rate(self.point, rate, &changes)?;
 
         let metrics = self.run_one(&point, self.seeds[0], self.probe)?.metrics;

@@ -161,7 +161,7 @@ pub(crate) fn restore(plan: &mut Plan, dir: &Path, stems: &[String]) {
             all
         };
         if stored[0].is_listed() {
-            let is_drawn = points[0].document().at("sweep.draw").is_some();
+            let is_drawn = points[0].has(key::DRAW);
             for (point, stored) in points.iter_mut().zip(&stored) {
                 adopt(point, &differences(point, stored));
                 // Today's draws are other ones.

@@ -16,6 +16,7 @@ use serde_json::Value as Json;
 use sim_core::digest::Digest;
 
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::pool::in_order;
 pub(crate) use crate::base::values::pretty;
 use crate::runs::plan::Plan;
@@ -45,10 +46,10 @@ pub fn id(plan: &Plan) -> String {
         let (point, mut resolved) = (&plan.points[at], plan.points[at].resolved());
         // A program is known by the digests of its files, wherever they are.
         if crate::load::program::has_folder(Some(point.entry.name)) {
-            resolved["protocol"]["folder"].take();
+            key::FOLDER.slot(&mut resolved).take();
         }
         // It only names settings that are there anyway.
-        if let Some(protocol) = resolved["protocol"].as_object_mut() {
+        if let Some(protocol) = key::PROTOCOL.slot(&mut resolved).as_object_mut() {
             protocol.remove(crate::load::identity::RESOLVED_FROM);
         }
         (point, canonical(&resolved))

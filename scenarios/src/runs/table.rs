@@ -14,6 +14,7 @@ use sim_core::gauge::Curve;
 use sim_core::outcome::{Metrics, Outcome};
 use sim_core::simulation::Simulation;
 
+use crate::base::key;
 use crate::load::identity::identity;
 use crate::load::point::Point;
 use crate::runs::plan::Plan;
@@ -98,8 +99,7 @@ pub(crate) fn series_rows(
 
 /// The names of the options that a problem's workload lists.
 fn options(simulation: &dyn Simulation) -> Vec<String> {
-    let load = serde_json::to_value(simulation.load()).unwrap_or_default();
-    serde_json::from_value(load["options"].clone()).unwrap_or_default()
+    key::OPTIONS.in_load(simulation).unwrap_or_default()
 }
 
 /// The header of `failures.csv`.

@@ -326,6 +326,15 @@ pub struct FaultEvent {
     pub changed: u64,
 }
 
+/// What became of the timers with one name.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct TimerUse {
+    /// Their name.
+    pub name: String,
+    /// Whether any of them has fired.
+    pub has_fired: bool,
+}
+
 /// Outcome of one run.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Outcome {
@@ -351,8 +360,8 @@ pub struct Outcome {
     pub out_of_use: OutOfUse,
     /// Kinds of message that arrived, as the bits of the protocol's list.
     pub messages_seen: u64,
-    /// Timers that were set, and whether any of that name ever fired.
-    pub timers: Vec<(String, bool)>,
+    /// The timers that were set, by their names.
+    pub timers: Vec<TimerUse>,
     /// The general metrics.
     pub metrics: Metrics,
     /// The metrics of the problem, in the order of its list.

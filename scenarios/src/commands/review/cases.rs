@@ -123,16 +123,15 @@ fn with_times(cases: Vec<LayoutCase>, request: &Request, healthy: &Point) -> Vec
     /// For an election among the voters, and for a replaced primary to step down.
     const MARGIN: Duration = Duration::from_secs(15);
 
-    let resolved = healthy.resolved();
-    let time = |key: Key<Duration>| key.of(&resolved).unwrap_or_default();
+    let time = |key: Key<Duration>| healthy.get(key).unwrap_or_default();
 
     // After one period, each heartbeat is in its random phase.
     let first =
         healthy.simulation.workload().start + START_UP + time(key::HEARTBEAT) + time(key::LAG);
     let phase = Duration::from_nanos(time(key::HEARTBEAT).as_nanos() / PHASES);
     // A primary that counts its own backups stops only once they lag.
-    let counts_backups = key::ACKS.at(&resolved).is_number()
-        && key::MIN_IN_SYNC.at(&resolved) != 1
+    let counts_backups = healthy.number(key::ACKS).is_some()
+        && healthy.get(key::MIN_IN_SYNC) != Some(1)
         && time(key::MAX_LAG) < Duration::LONGEST;
     let until_noticed =
         time(key::SESSION).max(if counts_backups { time(key::MAX_LAG) } else { Duration::ZERO });
@@ -143,7 +142,7 @@ fn with_times(cases: Vec<LayoutCase>, request: &Request, healthy: &Point) -> Vec
             [] => (Duration::ZERO, 1),
             // What a cut-off primary still accepts depends on its last heartbeat, and no other case shows that.
             [Failure::Cut(_), ..]
-                if case.hit.contains(&case.leader) && key::ACKS.at(&resolved) == 1 =>
+                if case.hit.contains(&case.leader) && healthy.number(key::ACKS) == Some(1) =>
             {
                 (request.cut, PHASES)
             }

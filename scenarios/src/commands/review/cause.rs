@@ -121,8 +121,7 @@ fn of_outage(cell: &Cell<'_>, group: &GroupResult<'_>) -> Option<Cause> {
 }
 
 fn without_quorum(point: &Point, shortfall: &str) -> Cause {
-    let resolved = point.resolved();
-    if shortfall.contains("eligible") && !key::LAG_BYTES.at(&resolved).is_null() {
+    if shortfall.contains("eligible") && point.get(key::LAG_BYTES).is_some() {
         let names = ["maximum_lag_on_failover", "max_promotion_lag"];
         let what = "every replica is too far behind to be promoted";
         return Cause::new(what, "replicas too far behind", setting(point, &names));
@@ -137,7 +136,7 @@ fn without_quorum(point: &Point, shortfall: &str) -> Cause {
         &["layouts and server_file.voters"]
     } else if !shortfall.contains("eligible") {
         &["layouts"]
-    } else if key::MAX_IN_SYNC.at(&resolved).is_number() {
+    } else if point.get(key::MAX_IN_SYNC).is_some() {
         &["synchronous_node_count", "max_in_sync"]
     } else {
         &["layouts"]
@@ -157,8 +156,7 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
     const SESSION: [&str; 4] =
         ["ttl", "down-after-milliseconds", "broker.session.timeout.ms", "session"];
     let point = cell.result.point;
-    let (resolved, has_controller) =
-        (point.resolved(), point.simulation.facts().controller.is_some());
+    let has_controller = point.simulation.facts().controller.is_some();
 
     let has_split = has_split(worst);
     let failover = match worst.measures().find(|(metric, _)| metric.name == FAILOVER) {
@@ -167,7 +165,7 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
     };
 
     // No election explains an outage that lasts until the cut ends, if a primary was ready long before.
-    let needs_backups = key::MIN_IN_SYNC.of(&resolved).is_some_and(|copies| copies > 1);
+    let needs_backups = point.get(key::MIN_IN_SYNC).is_some_and(|copies| copies > 1);
     if cell.waits_for_heal
         && needs_backups
         && failover.is_some_and(|millis| 2.0 * millis <= longest)
@@ -202,10 +200,10 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
             setting(point, &of_client),
         ),
         Some(millis) => {
-            let names: &[&str] = match key::VIEW_CHANGE_TIMEOUT.at(&resolved) {
+            let names: &[&str] = match point.get(key::VIEW_CHANGE_TIMEOUT) {
                 _ if has_controller => &SESSION,
-                serde_json::Value::Null => &ELECTION,
-                _ => &["timeout_propose", "view_change_timeout"],
+                None => &ELECTION,
+                Some(_) => &["timeout_propose", "view_change_timeout"],
             };
             let what = format!(
                 "it takes up to {} to notice the loss and replace the leader",
@@ -214,7 +212,7 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
             Cause::new(what, "slow failover", setting(point, names))
         }
         None if has_controller
-            && key::ACKS.at(&resolved) != 1
+            && point.number(key::ACKS) != Some(1)
             && !cell.case.hit.contains(&cell.case.leader) =>
         {
             let what = "the primary waits for a lost backup until that is dropped";
@@ -229,7 +227,6 @@ fn of_run(worst: &Outcome, cell: &Cell<'_>, longest: f64) -> Cause {
 
 fn of_loss(loss: Loss, (case, result): (&LayoutCase, &PointResult<'_>)) -> Option<Cause> {
     let point = result.point;
-    let resolved = point.resolved();
     let cause = match loss {
         Loss::None => return None,
         Loss::All => {
@@ -244,12 +241,11 @@ fn of_loss(loss: Loss, (case, result): (&LayoutCase, &PointResult<'_>)) -> Optio
             Cause { runs, ..Cause::new(what, "two primaries", setting(point, &names)) }
         }
         Loss::Span { .. } | Loss::Lag(_) => {
-            let is_asynchronous =
-                key::ACKS.at(&resolved).as_u64().is_some_and(|copies| copies <= 1);
+            let is_asynchronous = point.number(key::ACKS).is_some_and(|copies| copies <= 1);
             let names: &[&str] = match point.entry.problem {
                 "register" => &["consistency", "write_quorum"],
                 _ if is_asynchronous => &["synchronous_mode", "acks", "lag"],
-                _ if key::MAX_IN_SYNC.at(&resolved).is_number() => {
+                _ if point.get(key::MAX_IN_SYNC).is_some() => {
                     &["synchronous_node_count", "max_in_sync"]
                 }
                 _ => &["layouts"],

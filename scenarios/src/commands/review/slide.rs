@@ -12,7 +12,7 @@ use crate::base::status::Status;
 
 fn sketch(row: &Row<'_>) -> summary::Layout {
     let point = &row.points[0];
-    let has_leader = key::FIRST_LEADER.at(&point.resolved()).is_number();
+    let has_leader = point.number(key::FIRST_LEADER).is_some();
     let shard = row.design.shard.as_ref().map_or(&[][..], |shard| &shard.machines);
     let mut layout = summary::Layout::default();
     layout.name = row.design.layout.name.replace(',', ", ");

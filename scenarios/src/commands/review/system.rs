@@ -320,7 +320,7 @@ impl<'a> System<'a> {
         let healthy = open_one(self.reference, &design.edits, Terminal::colours_errors())?;
 
         let point = &healthy.points[0];
-        design.has_reads = key::READS.at(&point.resolved()).as_str().is_some_and(|it| it != "0%");
+        design.has_reads = point.get(key::READS).is_some_and(|share| !share.is_never());
         if design.has_reads && request.write.is_some() {
             let message = "the latency of a write cannot be measured among reads";
             return Err(Error::usage(message, "the same command with reads=0%"));

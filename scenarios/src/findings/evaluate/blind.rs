@@ -165,8 +165,7 @@ fn unseen_loss(room: f64, point: &Point, watch: &Watch) -> Option<String> {
         .iter()
         .find(|spec| !matches!(spec.fault, Fault::Crash { .. } | Fault::Restart { .. }))?;
 
-    let reads = serde_json::from_value::<Ratio>(key::READS.at(&point.resolved()).clone());
-    let reads = reads.unwrap_or(Ratio::NEVER);
+    let reads = point.get(key::READS).unwrap_or(Ratio::NEVER);
     if reads.is_always() {
         return Some("nothing is written: lower `reads`".to_owned());
     }

@@ -47,7 +47,7 @@ fn plausible_lag(point: &Point) -> Option<f64> {
     if point.has(key::LAG_BYTES) {
         return None;
     }
-    let has_lease = point.resolved()[key::PROTOCOL.path]["managed_by"] == "replicas";
+    let has_lease = point.get(key::MANAGED_BY).is_some_and(|manager| manager == "replicas");
     let lag = point.get(if has_lease { key::SESSION } else { key::MAX_LAG })?;
     Some(lag.as_millis_f64())
 }

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use records::outage::UNAVAILABLE;
 use serde_json::{Value as Json, json};
 use sim_core::outcome::Verdict;
-use sim_core::time::Duration;
 
 use super::sides::{self, Concluded, grouped};
 use super::{difference, unequal};
@@ -193,8 +192,8 @@ fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
 /// The milliseconds in which a client of a side has asked every node.
 fn longest_retry(side: &Side) -> Option<f64> {
     let settings = &side.about.as_ref()?.settings;
-    let timeout: Duration = key::TIMEOUT.at(settings).as_str()?.parse().ok()?;
-    Some(timeout.as_millis_f64() * key::NODES.at(settings).as_f64()?)
+    let timeout = key::TIMEOUT.of(settings)?;
+    Some(timeout.as_millis_f64() * key::NODES.of(settings)? as f64)
 }
 
 /// The failovers, where the outages do not tell the sides apart because they end with the clients' next retry.
@@ -242,7 +241,7 @@ fn hidden_tail(compared: &Compared<'_>) -> Option<String> {
     // The first request of each client has to find the leader, and a few such requests make the tail.
     let mut clients = BTreeSet::new();
     for about in compared.sides.iter().filter_map(|side| side.about.as_ref()) {
-        clients.extend(key::CLIENTS.at(&about.settings).as_u64());
+        clients.extend(key::CLIENTS.of(&about.settings));
     }
     Some(match clients.last().filter(|_| clients.len() > 1) {
         Some(most) => format!("{values}, but with unequal numbers of clients: try clients={most}."),

@@ -89,12 +89,12 @@ fn known(sides: &[Side]) -> Vec<(&str, &About)> {
 
 /// What no setting can make equal.
 fn remark(about: &About) -> Option<String> {
-    key::KIND.at(&about.settings).as_str().and_then(entry).and_then(caveat)
+    key::KIND.of(&about.settings)?.as_str().and_then(entry).and_then(caveat)
 }
 
 pub(crate) fn runs_programs(side: &Side) -> bool {
-    let kind = side.about.as_ref().and_then(|about| key::KIND.at(&about.settings).as_str());
-    kind == Some(crate::load::machines::MACHINES)
+    let kind = side.about.as_ref().and_then(|about| key::KIND.of(&about.settings));
+    kind.is_some_and(|kind| kind == crate::load::machines::MACHINES)
 }
 
 /// The remarks on the protocols of the sides. That on real programs is among the caveats.

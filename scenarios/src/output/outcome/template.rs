@@ -15,7 +15,7 @@ use crate::base::lists::grouped;
 use crate::base::numbers::{amount, and, capitalised, in_runs, observed, spoken_range};
 use crate::base::registry::services;
 use crate::base::terminal::plural;
-use crate::base::values::{at, text};
+use crate::base::values::text;
 use crate::findings::columns::{
     self, Cell, NEVER_RECOVERS, NO_OUTAGE, RIGHT, UNDECIDED, UNFINISHED, has_truth,
 };
@@ -249,15 +249,11 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
             });
             Some(counts.sum::<Option<u32>>()?.to_string())
         }
-        Part::Setting(path)
-            if path == key::OPINIONS.path && point.document().at(key::ALWAYS.path).is_some() =>
-        {
+        Part::Setting(path) if path == key::OPINIONS.path && point.has(key::ALWAYS) => {
             Some(opinions::stated(point)?.join(", "))
         }
-        Part::Setting(path) => point
-            .param(path)
-            .or_else(|| at(&point.resolved(), path).cloned())
-            .map(|value| match value.as_array() {
+        Part::Setting(path) => {
+            point.param(path).or_else(|| point.at(path)).map(|value| match value.as_array() {
                 // Each run draws the opinions of agents that have none written.
                 Some(items) if items.is_empty() && path == key::OPINIONS.path => {
                     "what they believe".to_owned()
@@ -265,7 +261,8 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
                 Some(items) if items.is_empty() => "none".to_owned(),
                 Some(items) => items.iter().map(text).collect::<Vec<_>>().join(", "),
                 None => text(&value),
-            }),
+            })
+        }
         _ => None,
     }
 }
@@ -455,11 +452,10 @@ fn outcome(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
         });
     }
     let overruled = shares.iter().find_map(|(option, _)| opinions::veto_against(point, option));
-    let resolved = point.resolved();
     // After a fault or a failed call, the veto may never have been cast.
-    let calls_fail = ["call_errors", "call_hangs", "call_backoff"]
-        .iter()
-        .any(|key| !resolved[key::WORKLOAD.path][key].is_null());
+    let calls_fail = point.get(key::CALL_ERRORS).is_some()
+        || point.get(key::CALL_HANGS).is_some()
+        || point.get(key::CALL_BACKOFF).is_some();
     let is_fault_free = point.simulation.setup().faults.is_empty() && !calls_fail;
     let fate = if is_fault_free { "came too late" } else { "was not counted" };
     let awaited = opinions::awaited_veto(point)
@@ -535,22 +531,21 @@ fn left_out(findings: &Findings<'_>, points: &[usize]) -> Option<[u64; 3]> {
 fn compromise(findings: &Findings<'_>, points: &[usize]) -> Option<String> {
     let mut agreed = Vec::new();
     for at in points {
-        let resolved = findings.plan.points[*at].resolved();
+        let point = &findings.plan.points[*at];
+        let (pie, outcomes) = (point.get(key::PIE), point.get(key::OUTCOMES).unwrap_or_default());
         for place in sample(findings, *at, AGREED_OUTCOME).iter().map(|it| it.value as u64) {
-            let worths = match (
-                key::PIE.at(&resolved).as_u64(),
-                key::OUTCOMES.at(&resolved)[place as usize].as_array(),
-            ) {
-                (Some(pieces), _) => format!("{}, {place}", pieces - place),
-                (_, Some(worths)) => worths.iter().map(text).collect::<Vec<_>>().join(", "),
-                _ => {
-                    let [mean, least] = WELFARE.map(|metric| worth(findings, points, metric));
-                    return Some(format!(
-                        "is worth {} to the average party and {} to the one that gains less",
-                        mean?, least?
-                    ));
-                }
-            };
+            let worths =
+                match (pie, outcomes.get(place as usize).and_then(|worths| worths.as_array())) {
+                    (Some(pieces), _) => format!("{}, {place}", pieces - place),
+                    (_, Some(worths)) => worths.iter().map(text).collect::<Vec<_>>().join(", "),
+                    _ => {
+                        let [mean, least] = WELFARE.map(|metric| worth(findings, points, metric));
+                        return Some(format!(
+                            "is worth {} to the average party and {} to the one that gains less",
+                            mean?, least?
+                        ));
+                    }
+                };
             agreed.push((at, worths));
         }
     }

@@ -95,8 +95,8 @@ pub(super) fn words<'a>(
 /// Whether agents work in steps on a store that keeps concurrent writes side by side.
 fn merges_siblings(point: &Point) -> bool {
     let keeps_siblings = || {
-        let resolved = point.resolved();
-        key::VERSIONS.at(&resolved) == "vector" || key::TYPE.at(&resolved) == "mv-register"
+        point.get(key::VERSIONS).is_some_and(|it| it == "vector")
+            || point.get(key::TYPE).is_some_and(|it| it == "mv-register")
     };
     point.has_steps() && keeps_siblings()
 }
@@ -118,7 +118,7 @@ fn load(point: &Point) -> Option<String> {
     match (workload.operations.len() as u64, workload.rate) {
         (count @ 1.., _) => Some(format!("{count} given request{}", plural(count))),
         _ if point.derived.curve.is_some() && point.param(key::RATE.path).is_some() => {
-            let warm_up = spoken(&json!(point.simulation.load())["warm_up"]);
+            let warm_up = spoken(&json!(point.of_load(key::WARM_UP)));
             Some(format!("open loop of {clients} for {length}, of which {warm_up} are warm-up"))
         }
         _ if point.derived.assumed.iter().any(is_named) => None,

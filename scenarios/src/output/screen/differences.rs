@@ -54,7 +54,8 @@ impl SideSettings {
             }
             notable.extend(derived.given.iter().map(|given| given.path.clone()));
         }
-        let [protocol, nodes] = [key::KIND.at(settings), key::NODES.at(settings)].map(text);
+        let [protocol, nodes] = [key::KIND.path, key::NODES.path]
+            .map(|path| crate::base::values::at(settings, path).map(text).unwrap_or_default());
         // Clients that are part of the protocol choose their nodes themselves.
         if crate::load::point::entry(&protocol).is_some_and(|entry| entry.traits.clients_on_network)
             && !notable.contains(key::RETRY.path)

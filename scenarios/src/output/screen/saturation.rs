@@ -1,6 +1,5 @@
 //! The table of a sweep's curves, and the sentence on what limits throughput.
 
-use serde_json::json;
 use sim_core::time::Duration;
 
 use super::{Block, Screen};
@@ -114,17 +113,16 @@ fn model(point: &Point) -> Vec<String> {
         ));
     }
     if cost.bytes_per_second.is_none() {
-        let load = json!(point.simulation.load());
-        let is_free = ["send_cost", "kilobyte_cost"]
-            .iter()
-            .all(|key| load[key].is_null() || load[key] == json!(Duration::ZERO));
+        let is_free = [key::SEND_COST, key::KILOBYTE_COST]
+            .into_iter()
+            .all(|key| point.of_load(key).is_none_or(Duration::is_zero));
         sentences.push(if is_free {
             "Sending costs nothing, which flatters large clusters (uplink, send_cost).".to_owned()
         } else {
             "Bandwidth is unlimited (uplink).".to_owned()
         });
     }
-    if json!(point.simulation.load())["tcp"] == true {
+    if point.of_load(key::TCP) == Some(true) {
         sentences.push("A connection carries one window in a round trip (tcp_window, tcp_slow_start_after_idle).".to_owned());
     }
     if point.simulation.contract().safety.byzantine > 0 {

@@ -12,6 +12,7 @@ use crate::interface::quorum_group::{QuorumGroup, Shortfall};
 use crate::kernel::ledger::Books;
 use crate::kernel::service::{Excuses, Service};
 use crate::results::detail::Detail;
+use crate::results::outcome::TimerUse;
 use crate::results::outcome::{
     FaultEvent, Judgement, Measure, Metric, OutOfUse, Outcome, PropertyOutcome, Unjudged, Verdict,
 };
@@ -323,14 +324,14 @@ impl World<'_> {
     }
 
     /// The names of the timers that were set, without what tells timers of one name apart.
-    fn timers(&self) -> Vec<(String, bool)> {
-        let mut timers: Vec<(String, bool)> = Vec::new();
+    fn timers(&self) -> Vec<TimerUse> {
+        let mut timers: Vec<TimerUse> = Vec::new();
         for (place, timer) in self.protocol.timers().into_iter().enumerate() {
             let name = timer.split(['(', ' ', '{']).next().unwrap_or_default();
             let fired = self.timers_fired.get(place).copied().unwrap_or(false);
-            match timers.iter_mut().find(|(known, _)| known == name) {
-                Some(known) => known.1 |= fired,
-                None => timers.push((name.to_owned(), fired)),
+            match timers.iter_mut().find(|known| known.name == name) {
+                Some(known) => known.has_fired |= fired,
+                None => timers.push(TimerUse { name: name.to_owned(), has_fired: fired }),
             }
         }
         timers

@@ -133,7 +133,7 @@ impl Lineup {
         };
         let options = match &team.answers {
             Some(answers) => answers.table().texts.len(),
-            None => key::OPTIONS.at(&point.resolved()).as_array().map_or(2, Vec::len),
+            None => point.get(key::OPTIONS).map_or(2, |options| options.len()),
         };
         let mut lineup = Self {
             job,
@@ -267,8 +267,7 @@ impl Lineup {
         let tally = opinions::tally(&self.point)?;
         let (name, _) =
             tally.first().filter(|(_, most)| tally.get(1).is_none_or(|(_, next)| next < most))?;
-        let place =
-            key::OPTIONS.at(&self.point.resolved()).as_array()?.iter().position(|it| it == name)?;
+        let place = self.point.get(key::OPTIONS)?.iter().position(|it| it == name)?;
         Some((place, clipped(&clean(name), 12)))
     }
 
@@ -300,7 +299,6 @@ impl Lineup {
     pub(super) fn may_be_late(&self, agent: NodeId) -> bool {
         let own = &self.team.agents[agent.index()];
         let is_slow = own.thinking.as_ref().is_some_and(|it| it.span().max >= self.deadline());
-        let resolved = self.point.resolved();
         is_slow
             || [
                 key::CALL_ERRORS.path,
@@ -309,7 +307,7 @@ impl Lineup {
                 key::ANSWERS.path,
             ]
             .iter()
-            .any(|it| crate::base::values::at(&resolved, it).is_some())
+            .any(|it| self.point.at::<serde::de::IgnoredAny>(it).is_some())
     }
 
     /// The longest time of one attempt of a call.

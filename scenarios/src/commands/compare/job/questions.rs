@@ -4,8 +4,6 @@
 
 use crate::base::key;
 use protocols::problem::decision::{AnswerPatterns, AnswerTable, Decision, Load};
-use serde::de::DeserializeOwned;
-use serde_json::Value as Json;
 use sim_core::call_failures::{CallFailures, CallId};
 use sim_core::call_time::CallTime;
 use sim_core::groups::Groups;
@@ -42,19 +40,17 @@ pub(super) struct Questions {
     patterns: AnswerPatterns,
 }
 
-/// Reads some keys of a workload.
-fn read<T: DeserializeOwned + Default>(workload: &Json, keys: &[&str]) -> T {
-    let own = keys.iter().filter_map(|key| Some((*key, workload.get(key)?.clone())));
-    serde_json::from_value(own.collect()).unwrap_or_default()
-}
-
 impl Questions {
     /// The answers of these agents to the questions with these numbers. Those of recorded answers must have a truth.
     pub(super) fn of(lineup: &Lineup, agents: &[usize], numbers: &[usize]) -> Self {
-        let workload = lineup.point.resolved()[key::WORKLOAD.path].take();
-        let failures: CallFailures =
-            read(&workload, &["call_errors", "call_hangs", "call_timeout", "call_retries"]);
-        let mut load: Load = read(&workload, &["options", "truth"]);
+        let point = &lineup.point;
+        let failures: CallFailures = point.some_of_load(&[
+            key::CALL_ERRORS.path,
+            key::CALL_HANGS.path,
+            key::CALL_TIMEOUT.path,
+            key::CALL_RETRIES.path,
+        ]);
+        let mut load: Load = point.some_of_load(&[key::OPTIONS.path, key::TRUTH.path]);
         if let Some(truth) = &mut load.truth {
             truth.competence =
                 agents.iter().filter_map(|it| lineup.team.agents[*it].competence).collect();

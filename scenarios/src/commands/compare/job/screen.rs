@@ -275,10 +275,10 @@ pub(super) fn assumed(grid: &Grid<'_>) -> Vec<String> {
         assumed.push("no provider fails (provider=a,a,b tries that)".to_owned());
     }
     assumed.extend(
-        key::DEFAULT
-            .at(&lineup.point.resolved())
-            .as_str()
-            .map(|option| format!("what is undecided becomes {}", clean(option))),
+        lineup
+            .point
+            .get(key::DEFAULT)
+            .map(|option| format!("what is undecided becomes {}", clean(&option))),
     );
     assumed.extend(
         lineup.slow_heartbeat().map(|beat| {
