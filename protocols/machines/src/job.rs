@@ -19,11 +19,12 @@ pub(crate) mod server;
 use std::collections::BTreeMap;
 
 use regex_lite::Regex;
+use sim_core::fault::{Fault, FaultSpec, Incident};
 use sim_core::id::NodeId;
 use sim_core::providers::Providers;
 use sim_core::time::Duration;
 
-use self::keys::{Agent, Answer, Incident, JobKeys, Tool};
+use self::keys::{Agent, Answer, JobKeys, Tool};
 use self::script::Script;
 use self::tools::Endpoint;
 
@@ -62,7 +63,9 @@ pub(crate) struct Written<'a> {
     pub(crate) providers: Option<&'a Providers>,
     pub(crate) answers: &'a [Answer],
     pub(crate) tools: &'a [Tool],
-    pub(crate) incidents: &'a [Incident],
+    pub(crate) faults: &'a [FaultSpec],
+    /// So many of the last faults were written as `[[incident]]`.
+    pub(crate) incident_tables: usize,
 }
 
 /// What follows from those keys.
@@ -78,7 +81,8 @@ pub(crate) struct Job {
     providers: Providers,
     script: Script,
     endpoints: Vec<Endpoint>,
-    incidents: Vec<Incident>,
+    /// By their places among the faults.
+    incidents: BTreeMap<usize, Incident>,
     result: Option<Regex>,
 }
 
@@ -99,10 +103,15 @@ impl Job {
             providers: provider::settings(written, mistakes),
             script: Script::new(written.answers, written.agents, mistakes),
             endpoints: Vec::new(),
-            incidents: written.incidents.to_vec(),
+            incidents: BTreeMap::new(),
             result: None,
         };
 
+        for (place, spec) in written.faults.iter().enumerate() {
+            if let Fault::Request(incident) = &spec.fault {
+                job.incidents.insert(place, incident.clone());
+            }
+        }
         for (place, tool) in written.tools.iter().enumerate() {
             match Endpoint::new(tool) {
                 Ok(endpoint) => job.endpoints.push(endpoint),
@@ -121,7 +130,7 @@ impl Job {
         }
 
         job.check_keys(mistakes);
-        incidents::check(&job, mistakes);
+        incidents::check(&job, written.faults.len() - written.incident_tables, mistakes);
         job
     }
 

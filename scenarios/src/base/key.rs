@@ -217,6 +217,7 @@ keys! {
     FOLDER = "protocol.folder": String;
     HEARTBEAT = "protocol.heartbeat": Duration;
     INTERVAL = "protocol.interval": Duration;
+    JOB = "protocol.job": Json;
     KILL_PROCESS = "protocol.kill_process": String;
     KIND = "protocol.kind": Json;
     LABEL = "protocol.label": String;

@@ -9,13 +9,14 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
+use sim_core::fault::{FaultSpec, Incident};
 use sim_core::id::NodeId;
 use sim_core::settings::{Origin, Settings};
 use sim_core::time::Duration;
 
 use super::data::DRAWN;
 use super::draft::file::{FORMAT_KEY, unknown_format};
-use super::machines::{INCIDENT, incidents};
+use super::machines::INCIDENT;
 use super::point::{self, Point};
 use super::scenario::{self, Scenario};
 use crate::base::diagnostic::{clean, draw, quoted};
@@ -32,8 +33,7 @@ use crate::base::values::{argument, at, plain};
 pub(crate) const KEPT: &str = "synod";
 
 /// These follow from the scenario, or have a list of their own.
-const NOT_HELD: [&str; 5] =
-    [key::FAULT.path, "protocol.incident", key::NODES.path, key::FOLDER.path, key::FILES.path];
+const NOT_HELD: [&str; 4] = [key::FAULT.path, key::NODES.path, key::FOLDER.path, key::FILES.path];
 
 /// The keys whose times count from the start of a run.
 const MOMENTS: [&str; 5] = ["at", "since", "until", "start", key::HORIZON.path];
@@ -66,8 +66,9 @@ pub(crate) struct Case {
     /// These come after those of the scenario.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     fault: Vec<Json>,
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    incident: Vec<Json>,
+    /// Further faults, in the form that the file of a job has too.
+    #[serde(skip_serializing)]
+    incident: Vec<Incident>,
     pub(crate) expect: Vec<Json>,
     /// Those of the real files that the programs had read, by their paths.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -149,7 +150,6 @@ impl Case {
             hosts: failing.names().all().to_vec(),
             start_up: start_up(&after),
             fault: beyond(faults(&after), faults(of_file)),
-            incident: beyond(incidents(&after), incidents(of_file)),
             ..Self::default()
         };
 
@@ -195,11 +195,12 @@ impl Case {
         if let Some(reason) = root[FORMAT_KEY].as_integer().and_then(unknown_format) {
             return Err(invalid(file, &reason));
         }
-        let case: Self =
+        let mut case: Self =
             toml::from_str(text).map_err(|it| invalid(file, it.to_string().trim_end()))?;
         if case.seeds.starts_with('@') {
             return Err(invalid(file, "a case cannot read seeds from a file"));
         }
+        case.fault.extend(case.incident.drain(..).map(|it| json!(FaultSpec::from(it))));
         Ok(Some(case))
     }
 
@@ -240,12 +241,6 @@ impl Case {
                 None => (&mut document, path.as_str()),
             };
             table.as_object_mut().and_then(|table| table.remove(name));
-        }
-
-        let own = beyond(&self.incident, incidents(&document));
-        if !own.is_empty() {
-            *slot(&mut document, "protocol.incident")? =
-                json!([incidents(&document), &own].concat());
         }
 
         // So short a run may end before a fault that its scenario has gained.

@@ -65,6 +65,7 @@ pub(super) fn defaults(kind: Kind) -> Json {
         Kind::Surge => json!({ "factor": 5, "for": "2s" }),
         Kind::RequestTwice => json!({ "probability": "20%", "for": "5s" }),
         Kind::ClientCrash => json!({ "clients": 2 }),
+        Kind::Incident => json!({ "incident": "overload" }),
         Kind::Remove => json!({ "target": "n2" }),
         Kind::Add => json!({ "target": "n3" }),
     }

@@ -208,35 +208,10 @@ fn await_job(root: &mut Settings, config: &Json, longest: Duration) {
     set_default(root, "workload.requests", &json!(1));
 }
 
-/// The incidents in the document of a case.
-pub(crate) fn incidents(document: &Json) -> &[Json] {
-    document["protocol"][INCIDENT].as_array().map_or(&[], Vec::as_slice)
-}
-
-/// The same in words, if the document has a job.
-pub(crate) fn incidents_in_words(document: &Json) -> Option<String> {
-    document["protocol"][JOB].as_object()?;
-    let mut all = Vec::new();
-    for incident in incidents(document) {
-        let (kind, host) =
-            (incident["kind"].as_str()?, incident["at"].as_str().unwrap_or("the provider"));
-        let mut words = format!("{kind} at request {} to {host}", incident["request"]);
-        match (incident["times"].as_u64(), incident["for"].as_str()) {
-            (Some(times @ 2..), _) => words += &format!(", {times} times in a row"),
-            (_, Some(length)) => words += &format!(", for {length}"),
-            _ => {}
-        }
-        all.push(words);
-    }
-    Some(if all.is_empty() { "no incident".to_owned() } else { all.join("; ") })
-}
-
-/// What a document lets go wrong at the provider and the tools of its job, in words.
+/// What a document lets go wrong at the provider of its job beside its incidents, in words.
 #[cfg(feature = "command-line")]
 pub(crate) fn faults_of_job(document: &Json) -> Vec<String> {
-    let protocol = &document["protocol"];
-    let mut all =
-        Vec::from_iter(incidents_in_words(document).filter(|_| !incidents(document).is_empty()));
+    let (protocol, mut all) = (&document["protocol"], Vec::new());
     for (key, value) in protocol["providers"].as_object().into_iter().flatten() {
         all.push(clean(&format!("{key}={}", crate::base::values::text(value))));
     }

@@ -211,6 +211,11 @@ impl Point {
         self.entry.metrics.iter().any(|known| known.name == metric)
     }
 
+    /// Whether its first program is a job.
+    pub(crate) fn has_job(&self) -> bool {
+        self.simulation.programs().is_some_and(|programs| programs.has_job())
+    }
+
     /// Whether its agents choose among options.
     pub(crate) fn is_vote(&self) -> bool {
         self.measures(protocols::problem::decision::DECIDED_OPTION)

@@ -78,6 +78,7 @@ fn period(spec: &FaultSpec, point: &Point) -> Period {
     let (millis, horizon) = (Duration::as_millis_f64, setup.horizon.as_millis_f64());
     let (start, when) = match spec.when {
         When::At(at) => ([at.min, at.max].map(millis), format!("from {}", spoken_range(at))),
+        When::Requested => ([0.0, horizon], "on a request".to_owned()),
         When::On { .. } => ([0.0, horizon], "on an event of the protocol".to_owned()),
     };
     let can_stay =

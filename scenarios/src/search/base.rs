@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use serde_json::{Value as Json, json};
 use sim_core::audit::AUDITS;
 use sim_core::fault::FaultKind;
+use sim_core::fault::FaultSpec;
 use sim_core::machine::Programs;
 use sim_core::protocol_event::ProtocolEventKind;
 use sim_core::simulation::Simulation;
@@ -18,7 +19,6 @@ use super::machines::{BLACKOUTS, Learned};
 use super::settings::Settings;
 use crate::base::key;
 use crate::load::draw::Draw;
-use crate::load::machines::{INCIDENT, incidents};
 use crate::load::placement::{self, PLACEMENT};
 use crate::load::point::{self, Point};
 use crate::search::policy::Policy;
@@ -249,10 +249,9 @@ impl<'a> Base<'a> {
             && simulation.setup().order.is_none()
     }
 
-    /// Its programs and the kinds of incident, if it has a job.
-    pub(super) fn job(&self) -> Option<(&'a dyn Programs, &'static [&'static str])> {
-        let programs = self.point.simulation.programs()?;
-        Some((programs, programs.incident_kinds()?))
+    /// Its programs, if it has a job.
+    pub(super) fn job(&self) -> Option<&'a dyn Programs> {
+        self.point.simulation.programs().filter(|programs| programs.has_job())
     }
 
     /// The series that a case opens.
@@ -271,7 +270,7 @@ impl<'a> Base<'a> {
 
     /// The scenario of a case.
     pub(super) fn document(&self, turn: u64, style: Style, dice: &mut Dice) -> Option<Drawn> {
-        let Some(((programs, _), number)) = self.job().zip(turn.checked_sub(1)) else {
+        let Some((programs, number)) = self.job().zip(turn.checked_sub(1)) else {
             return Some(match style {
                 Style::Episodes | Style::Tour(_) | Style::FirstBoot => {
                     self.of_machines(style, dice)
@@ -279,10 +278,10 @@ impl<'a> Base<'a> {
                 _ => self.with_faults(turn, style, dice),
             });
         };
-        let (mut document, drawn) =
-            (self.document.clone(), programs.draw_incidents(number, self.only)?);
-        document[key::PROTOCOL.path][INCIDENT] =
-            json!([incidents(&self.document), &drawn].concat());
+        let (mut document, mut faults) =
+            (self.document.clone(), self.point.simulation.setup().faults.clone());
+        faults.extend(programs.draw_incidents(number, self.only)?.into_iter().map(FaultSpec::from));
+        document[key::FAULT.path] = json!(faults);
         Some(Drawn::without_settings(document, "drawn incidents"))
     }
 

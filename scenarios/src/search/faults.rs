@@ -69,6 +69,8 @@ impl Stage<'_> {
             _ if self.only.is_some_and(|only| !only.contains(&kind.name())) => false,
             _ if self.policy.unsupported.contains(&kind) => false,
             _ if self.policy.on_request.contains(&kind) => self.only.is_some(),
+            // A job draws its own, since it knows its requests.
+            Kind::Incident => false,
             Kind::Corrupt => safety.byzantine > 0,
             Kind::Wipe | Kind::Rollback | Kind::DiskLie | Kind::DiskCorrupt => {
                 safety.forgetful > 0 && self.has_disk && !premises.no_restarts
@@ -378,6 +380,7 @@ impl Stage<'_> {
             Kind::ClockStrobe | Kind::ClockWave => {
                 json!({ "target": some, "by": lasts, "period": short })
             }
+            Kind::Incident => unreachable!("no stage allows it"),
             Kind::Surge => json!({ "factor": 3 }),
             Kind::RequestTwice => json!({ "probability": share }),
             Kind::ClientCrash => json!({ "clients": 1 }),

@@ -73,12 +73,18 @@ impl Policy {
 
     /// The kind of a fault, as a test names it.
     pub(crate) fn name(&self, fault: &Fault) -> &'static str {
-        if self.exits.contains(&fault.name()) { fault.name() } else { fault.kind().name() }
+        match fault {
+            Fault::Request(incident) => incident.kind.name(),
+            _ if self.exits.contains(&fault.name()) => fault.name(),
+            _ => fault.kind().name(),
+        }
     }
 
-    /// All kinds that a test can name.
+    /// All kinds that a test can name, unless it has a job.
     pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {
-        let kinds = Kind::ALL.iter().filter(|info| !self.unsupported.contains(&info.kind));
+        let kinds = Kind::ALL
+            .iter()
+            .filter(|info| info.kind != Kind::Incident && !self.unsupported.contains(&info.kind));
         self.exits.iter().copied().chain(kinds.map(|info| info.name))
     }
 
@@ -90,6 +96,8 @@ impl Policy {
 
         let reason = if self.unsupported.contains(&fault.kind()) {
             "this kind needs a `Protocol`"
+        } else if fault.kind() == Kind::Incident && !point.has_job() {
+            "an incident hits a request of a [job], and there is none"
         } else if !self.sees_inside && fault.exit() == Exit::Stop && !self.is_slow(point) {
             NO_SIGNALS
         } else if !self.sees_inside && matches!(fault, Fault::Crash { keeps: Some(_), .. }) {
@@ -131,7 +139,11 @@ impl Policy {
         for spec in &point.simulation.setup().faults {
             let kind = spec.fault.kind();
             let is_crash = kind.info().knobs.contains(&"restart_after");
-            let must_end = if is_crash { !self.allows_permanent_crashes } else { kind.lasts() };
+            let must_end = if is_crash {
+                !self.allows_permanent_crashes
+            } else {
+                kind.lasts() && kind != Kind::Incident
+            };
             count +=
                 usize::from(must_end && spec.lasts.is_none() && spec.fault.exit() != Exit::Reset);
         }

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use records::guard::guarded;
+use sim_core::fault::IncidentKind;
 use sim_core::machine::Evidence;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::simulation::Entry;
@@ -338,9 +339,11 @@ impl<'a> Client<'a> {
         let (point, policy) = (&scenario.points[0], Policy::of(self.task.entry));
         let mut named = BTreeSet::from_iter(kinds.into_iter().flatten().copied());
         named.extend(point.simulation.setup().faults.iter().map(|spec| policy.name(&spec.fault)));
-        let has_job = point.simulation.programs().is_some_and(|it| it.incident_kinds().is_some());
-        let mut faults =
-            BTreeMap::from_iter(policy.names().filter(|_| !has_job).map(|name| (name, 0)));
+        let has_job = point.has_job();
+        let mut faults = match has_job {
+            true => BTreeMap::from(IncidentKind::ALL.map(|(_, name)| (name, 0))),
+            false => BTreeMap::from_iter(policy.names().map(|name| (name, 0))),
+        };
         faults.extend(tally.reached());
         let mut found = SearchResult {
             files: replayed.files,
@@ -421,6 +424,5 @@ fn is_bare(point: &Point, outcome: &Outcome) -> bool {
     let first_operation = Time::ZERO + point.simulation.workload().start;
     Policy::of(point.entry).is_slow(point)
         && point.simulation.setup().faults.is_empty()
-        && crate::load::machines::incidents(&point.resolved()).is_empty()
         && outcome.breaches.first().is_some_and(|it| it.at < first_operation)
 }

@@ -68,6 +68,21 @@ fn a_job_that_never_calls_the_provider_does_not_pass() {
 
 #[test]
 #[ignore = "needs /usr/bin/python3"]
+fn an_incident_is_a_fault_in_a_table_in_a_word_and_in_the_story() {
+    let words = "overload at request 1 to the provider, 2 times in a row";
+    let table = desk_of("as-table", "good", &incident("overload", "times = 2"));
+    table.says("job.toml seeds=1 --no-figures", 0, words);
+    table.says("trace job.toml --seed 0", 0, &format!("Faults: {words}."));
+
+    let word = desk_of("as-word", "good", "");
+    word.says("job.toml incident=overload times=2 seeds=1 --no-figures", 0, words);
+    word.says("job.toml incident=lost-reply", 2, "this happens only at a tool");
+    word.says("job.toml incident=hang at=5s", 2, "`at` does not apply");
+    word.says("raft incident=hang", 2, "an incident hits a request of a [job], and raft has none");
+}
+
+#[test]
+#[ignore = "needs /usr/bin/python3"]
 fn each_check_of_a_job_fails_a_bad_one() {
     let priced = "most_cost = 0.3\n[[agent]]\nname = \"m\"\nprice = 0.1";
     for (job, more, words) in [

@@ -23,6 +23,7 @@ use crate::values::id::{NodeId, NodeSet};
 use crate::values::rng::Ratio;
 use crate::values::time::{Duration, DurationRange, Shift};
 
+pub use crate::interface::machine::incident::{Incident, IncidentKind};
 pub use exit::Exit;
 pub use keys::KEYS;
 pub use kind::{FaultKind, KindInfo};
@@ -166,6 +167,8 @@ pub enum Fault {
         /// Whether they join.
         joins: bool,
     },
+    /// An incident hits a request that a job makes to its provider or to a tool.
+    Request(Incident),
 }
 
 /// Durable records that a crash loses, beside those of an unfinished sync.
@@ -308,6 +311,7 @@ impl Fault {
             Self::Surge { .. } => FaultKind::Surge,
             Self::RequestTwice { .. } => FaultKind::RequestTwice,
             Self::ClientCrash { .. } => FaultKind::ClientCrash,
+            Self::Request(_) => FaultKind::Incident,
             Self::Members { joins: false, .. } => FaultKind::Remove,
             Self::Members { joins: true, .. } => FaultKind::Add,
         }
@@ -325,7 +329,8 @@ impl Fault {
             Self::Heal
             | Self::Surge { .. }
             | Self::RequestTwice { .. }
-            | Self::ClientCrash { .. } => Vec::new(),
+            | Self::ClientCrash { .. }
+            | Self::Request(_) => Vec::new(),
             Self::Corrupt { target, conduct } => {
                 let against = conduct.iter().flat_map(|conduct| &conduct.against);
                 let against = against.flat_map(|against| against.0.clone());
@@ -401,7 +406,8 @@ impl Fault {
             | Self::Link { .. }
             | Self::Surge { .. }
             | Self::RequestTwice { .. }
-            | Self::ClientCrash { .. } => {}
+            | Self::ClientCrash { .. }
+            | Self::Request(_) => {}
         }
         self
     }
@@ -448,6 +454,7 @@ impl fmt::Display for Fault {
             Self::Surge { factor } => write!(f, "surge ×{factor}"),
             Self::Heal | Self::RequestTwice { .. } => f.write_str(name),
             Self::ClientCrash { clients } => write!(f, "{clients} clients crash"),
+            Self::Request(incident) => incident.fmt(f),
         }
     }
 }
@@ -468,6 +475,8 @@ pub enum When {
         /// Time from which the occurrences are counted.
         since: Duration,
     },
+    /// The arrival of the request that its [`Incident`] names.
+    Requested,
 }
 
 /// One entry of the fault schedule.
@@ -493,6 +502,12 @@ pub struct FaultSpec {
     pub permanent: bool,
     /// Whether it strikes no more nodes than the protocol tolerates, as the faults of a profile do.
     pub tolerated: bool,
+}
+
+impl From<Incident> for FaultSpec {
+    fn from(incident: Incident) -> Self {
+        Self::when(When::Requested, Fault::Request(incident))
+    }
 }
 
 impl FaultSpec {

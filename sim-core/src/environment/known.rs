@@ -4,7 +4,7 @@
 //! each protocol.
 
 use crate::environment::adversary::AttackSpec;
-use crate::environment::fault::{Fault, FaultSpec};
+use crate::environment::fault::Fault;
 use crate::environment::setup::Setup;
 use crate::interface::message::ProofAttack;
 use crate::interface::protocol::Mutant;
@@ -17,13 +17,14 @@ pub(crate) struct Known {
     pub(crate) records: &'static [&'static str],
     pub(crate) mutants: &'static [Mutant],
     pub(crate) changes_members: bool,
+    pub(crate) is_machine: bool,
 }
 
 /// What a set-up names that the protocol does not have.
 pub(crate) fn unknown_names(setup: &Setup, known: &Known) -> Vec<ConfigError> {
     let mut config_errors = unknown_kinds(setup, known);
     config_errors.extend(wrong_mutant(setup, known));
-    config_errors.extend(wrong_members(setup, known));
+    config_errors.extend(wrong_faults(setup, known));
     config_errors
 }
 
@@ -61,17 +62,22 @@ fn unknown_kinds(setup: &Setup, known: &Known) -> Vec<ConfigError> {
     messages.chain(records).collect()
 }
 
-/// The faults that change the members of a protocol which cannot.
-fn wrong_members(setup: &Setup, known: &Known) -> Vec<ConfigError> {
-    let is_wrong =
-        |spec: &FaultSpec| !known.changes_members && matches!(spec.fault, Fault::Members { .. });
-    let wrong = setup.faults.iter().enumerate().filter(|(_, spec)| is_wrong(spec));
-    let errors = wrong.map(|(at, _)| ConfigError {
-        path: format!("fault[{at}]"),
-        reason: format!("the members of {} cannot change; those of raft can", known.protocol),
-        runnable: false,
-    });
-    errors.collect()
+/// The faults that need what a protocol does not have.
+fn wrong_faults(setup: &Setup, known: &Known) -> Vec<ConfigError> {
+    let mut errors = Vec::new();
+    for (at, spec) in setup.faults.iter().enumerate() {
+        let reason = match spec.fault {
+            Fault::Members { .. } if !known.changes_members => {
+                format!("the members of {} cannot change; those of raft can", known.protocol)
+            }
+            Fault::Request(_) if !known.is_machine => {
+                format!("an incident hits a request of a [job], and {} has none", known.protocol)
+            }
+            _ => continue,
+        };
+        errors.push(ConfigError { path: format!("fault[{at}]"), reason, runnable: false });
+    }
+    errors
 }
 
 /// What is wrong with the bug that is to be planted.

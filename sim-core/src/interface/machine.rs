@@ -4,6 +4,7 @@
 //! outlives both: it closes the sockets of its process, or returns an error to it. So the kernel only tells it of them.
 
 mod evidence;
+pub(crate) mod incident;
 mod line;
 
 use std::collections::BTreeSet;
@@ -13,6 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::evidence::{Doubt, Evidence, Goal};
+use self::incident::Incident;
 pub use self::line::{Act, DiskLoss, FileCall, Line, Segment, Stage};
 use crate::values::id::NodeId;
 use crate::values::time::Time;
@@ -99,11 +101,11 @@ pub trait Programs: Send + Sync {
     /// Returns the digest of the real file with such a name.
     fn digest(&self, name: &str) -> Option<String>;
 
-    /// Returns the kinds of incident if its first program is a job. A search draws those in place of faults.
-    fn incident_kinds(&self) -> Option<&'static [&'static str]>;
+    /// Returns whether its first program is a job. A search then draws incidents, and no other faults.
+    fn has_job(&self) -> bool;
 
-    /// Returns the tables of the incidents for the case with this number, from 0. `None` if there is nothing to hit.
-    fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<serde_json::Value>>;
+    /// Returns the incidents of the case with this number, from 0. `None` if there is nothing to hit.
+    fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<Incident>>;
 }
 
 /// The search of `synod test`.

@@ -146,7 +146,8 @@ impl<'a> Nemesis<'a> {
                 || nemesis
                     .draw(FaultOccurrence { fault, ordinal: 0 }, DrawId::Chance)
                     .chance(spec.chance);
-            (nemesis.entries[fault].alive, nemesis.entries[fault].is_drawn) = (has, has);
+            let entry = &mut nemesis.entries[fault];
+            (entry.alive, entry.is_drawn) = (has && spec.when != When::Requested, has);
         }
         let planned = setup.faults.iter().enumerate().filter_map(|(fault, spec)| {
             if !nemesis.entries[fault].alive {
@@ -296,6 +297,7 @@ impl<'a> Nemesis<'a> {
         let spec = self.spec(strike);
         let (when, until) = match spec.when {
             When::At(_) => (When::At(DurationRange::exactly(now.since(Time::ZERO))), None),
+            When::Requested => (When::Requested, None),
             on @ When::On { .. } => (on, Some(self.entries[strike.fault].until.since(Time::ZERO))),
         };
         let lasts = self.length(strike).map(DurationRange::exactly);

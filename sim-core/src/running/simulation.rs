@@ -260,6 +260,7 @@ impl<P: Protocol> Experiment<P> {
             records: P::Record::KINDS,
             mutants: P::MUTANTS,
             changes_members: P::TRAITS.changes_members,
+            is_machine: P::TRAITS.is_machine,
         };
         let Self { config, workload, load, setup } = self;
         let mut own = P::config_errors(config, cluster);

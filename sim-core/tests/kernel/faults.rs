@@ -38,7 +38,8 @@ fn deployment() -> Fault {
 
 #[test]
 fn every_kind_of_fault_bites_and_says_how_often() {
-    for info in FaultKind::ALL {
+    // Only a job has the requests that an incident hits.
+    for info in FaultKind::ALL.iter().filter(|info| info.kind != FaultKind::Incident) {
         let mut faults = vec![example(info.kind)];
         // What mends and what a crash brings to light needs something to be wrong.
         match info.kind {

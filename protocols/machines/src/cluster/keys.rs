@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use sim_core::fault::Incident;
 use sim_core::machine::SearchKeys;
 use sim_core::providers::Providers;
 use sim_core::time::Duration;
@@ -12,7 +13,7 @@ use sim_core::transactions::Isolation;
 
 use super::words::{Command, Scalar};
 use crate::config::{FileSystem, Tearing};
-use crate::job::keys::{Agent, Answer, Incident, JobKeys, Tool};
+use crate::job::keys::{Agent, Answer, JobKeys, Tool};
 
 const CAVEAT: &str = "Computing takes no time, so boots and recoveries are too short.";
 
@@ -48,7 +49,8 @@ pub(super) struct Keys {
     #[schemars(extend("x-drawn" = false))]
     pub(super) tool: Vec<Tool>,
     /// Faults that hit single requests of the job.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    // The settings of a run have them among its faults.
+    #[serde(skip_serializing)]
     #[schemars(extend("x-drawn" = false))]
     pub(super) incident: Vec<Incident>,
     /// Values for `{{name}}` in commands, variables and files.

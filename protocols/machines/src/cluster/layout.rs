@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use records::secrets;
 use regex_lite::Regex;
+use sim_core::fault::FaultSpec;
 use sim_core::id::NodeId;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
@@ -58,7 +59,7 @@ pub(crate) struct Cluster {
 }
 
 impl Cluster {
-    pub(super) fn new(keys: &Keys, clients: u32) -> Self {
+    pub(super) fn new(keys: &Keys, clients: u32, faults: &[FaultSpec]) -> Self {
         let mut cluster = Self {
             keys: keys.clone(),
             hosts: Vec::new(),
@@ -78,7 +79,7 @@ impl Cluster {
         for (place, group) in keys.machine.iter().enumerate() {
             cluster.add_group(group, Some(place));
         }
-        cluster.add_services();
+        cluster.add_services(faults);
         if let Some(client) = &keys.client {
             cluster.add_clients(client, clients);
         }
@@ -95,7 +96,8 @@ impl Cluster {
 
     /// The machines of a group make the same mistake, which is told once.
     pub(super) fn refuse(&mut self, path: &str, reason: impl Into<String>) {
-        let (path, reason) = (format!("protocol.{path}"), secrets::masked(&reason.into()));
+        let section = if path.starts_with("fault[") { "" } else { "protocol." };
+        let (path, reason) = (format!("{section}{path}"), secrets::masked(&reason.into()));
         if self.errors.iter().all(|known| known.path != path) {
             self.errors.push(ConfigError { path, reason, runnable: false });
         }

@@ -14,6 +14,7 @@ use sim_core::detail::Detail;
 use sim_core::digest::Digest;
 use sim_core::durability::NO_LOST_WRITE;
 use sim_core::fault::When;
+use sim_core::fault::{FaultSpec, Incident};
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::NodeId;
 use sim_core::machine::{Evidence, Programs, SearchKeys};
@@ -37,8 +38,8 @@ use super::patterns::NEVER;
 use super::{Cluster, export};
 use crate::duties::RECOVERY;
 use crate::invariant::NO_PANIC;
+use crate::job::Requests;
 use crate::job::ledger::{self, BUDGET, DEADLINE, EFFECTS, RESULT};
-use crate::job::{Requests, incidents};
 use crate::protocol::{DISK, GRACE};
 use crate::real_files::RealFiles;
 use crate::{Hosted, System, lock, problem, real_files, runtime, strictness};
@@ -154,7 +155,8 @@ fn build(
 ) -> Result<Box<dyn Simulation>, SettingsError> {
     let keys: Keys = protocol.read().map_err(|error| error.under("protocol"))?;
     let clients = workload.get("clients").and_then(|count| count.read().ok()).unwrap_or(1);
-    let mut cluster = Cluster::new(&keys, clients);
+    setup.faults.extend(keys.incident.iter().cloned().map(FaultSpec::from));
+    let mut cluster = Cluster::new(&keys, clients, &setup.faults);
     let upgrades = cluster.upgrades(&mut setup);
     let cluster = Arc::new(cluster);
 
@@ -256,7 +258,7 @@ impl Machines {
         system.has_logs = has_logs.into();
         system.end_of_load = self.end_of_load();
         // A fault that waits for a disk event would take a read for one.
-        system.tells_of_reads = faults.iter().all(|spec| matches!(spec.when, When::At(_)));
+        system.tells_of_reads = !faults.iter().any(|spec| matches!(spec.when, When::On { .. }));
         Ok(Arc::new(system))
     }
 
@@ -306,7 +308,6 @@ impl Machines {
         (outcome, more)
     }
 
-    /// Adds what the kernel cannot know.
     /// Makes a run, and keeps the evidence that a search asks for. Also returns the number of its events.
     fn run_in_search(&self, seed: u64) -> (Outcome, u64) {
         let (outcome, events, system) = self.around((seed, false), |inner| {
@@ -328,6 +329,7 @@ impl Machines {
         (outcome, events)
     }
 
+    /// Adds what the kernel cannot know.
     fn amend(&self, outcome: &mut Outcome, system: &System) {
         outcome.marks.retain(|(name, _)| *name == DISK.name);
         outcome.marks.extend(self.cluster.marks(&system.run()));
@@ -357,7 +359,8 @@ impl Machines {
             outcome.gauges.iter_mut().for_each(|(_, measure)| *measure = Measure::None);
         }
         let job = self.cluster.job.as_ref();
-        if job.is_some() {
+        if let Some(job) = job {
+            outcome.strikes.extend(run.job.begun.events(job));
             outcome.metrics.tokens_count = Measure::Value(run.job.tokens as f64);
         }
         let of_job = job.map_or([Measure::None; _], |job| run.job.measures(job));
@@ -489,17 +492,17 @@ impl Programs for Machines {
         real_files::digest_of_input(&self.cluster.keys.folder, name)
     }
 
-    fn incident_kinds(&self) -> Option<&'static [&'static str]> {
-        self.cluster.job.as_ref().map(|_| &incidents::NAMES[..])
+    fn has_job(&self) -> bool {
+        self.cluster.job.is_some()
     }
 
-    fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<Json>> {
+    fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<Incident>> {
         let requests = self.requests.get_or_init(|| {
             let (_, (), system) = self.around((0, false), |inner| (inner.run(0), ()));
             system.map(|system| system.run().job.requests.clone()).unwrap_or_default()
         });
         let drawn = self.cluster.job.as_ref()?.draw(number, requests, only);
-        (!requests.is_empty()).then(|| drawn.iter().map(|incident| json!(incident)).collect())
+        (!requests.is_empty()).then_some(drawn)
     }
 }
 

@@ -36,7 +36,8 @@ impl Cluster {
     pub(crate) fn with_variables(&self, variables: &Variables) -> Self {
         let mut keys = self.keys.clone();
         keys.vars.extend(variables.clone());
-        Self::new(&keys, 1)
+        keys.incident.clear();
+        Self::new(&keys, 1, &[])
     }
 
     /// Returns what each `deploy` makes of the cluster, and leaves its `set` in the form that the kernel reads.

@@ -1,5 +1,6 @@
 //! Adds a job to the hosts of a file: its program first, and the provider and the tools after all other programs.
 
+use sim_core::fault::FaultSpec;
 use sim_core::time::Duration;
 
 use super::Cluster;
@@ -37,12 +38,13 @@ impl Group {
 
 impl Cluster {
     /// It must follow all machines.
-    pub(super) fn add_services(&mut self) {
+    pub(super) fn add_services(&mut self, faults: &[FaultSpec]) {
         let keys = &self.keys;
         let Some(job) = &keys.job else {
             let written = serde_json::json!(keys);
+            let has_incidents = !keys.incident.is_empty();
             for key in ["agent", "providers", "script", "tool", "incident"] {
-                if !written[key].is_null() {
+                if !written[key].is_null() || key == "incident" && has_incidents {
                     self.refuse(key, "this belongs to a job: add a table [job] with its `command`");
                 }
             }
@@ -55,7 +57,8 @@ impl Cluster {
             providers: keys.providers.as_ref(),
             answers: &keys.script,
             tools: &keys.tool,
-            incidents: &keys.incident,
+            faults,
+            incident_tables: keys.incident.len(),
         };
         let machines = Vec::from_iter(self.hosts.iter().map(|host| host.name.as_str()));
         let start = if keys.machine.is_empty() { Duration::ZERO } else { keys.start_up };

@@ -1,47 +1,16 @@
-//! The faults of a job. Each hits a request by its number, and not by its time, so it still finds that request after
-//! shrinking has removed a delay before it.
+//! Checks the incidents of a job, finds the requests that they hit, and draws them for a search.
 
 use std::collections::BTreeMap;
 
 use sim_core::digest::Digest;
+use sim_core::fault::{Fault, Incident, IncidentKind as Kind};
+use sim_core::injected::Injected;
+use sim_core::outcome::FaultEvent;
 use sim_core::rng::{Draw, Random as _};
 use sim_core::time::{Duration, Time};
 
-use super::keys::{Incident, Kind};
 use super::{Job, Mistakes, PROVIDER, Requests};
 use crate::machine::draw;
-
-/// In the order in which a search tries them.
-const KINDS: [Kind; 12] = [
-    Kind::Overload,
-    Kind::Outage,
-    Kind::Hang,
-    Kind::LostReply,
-    Kind::Kill,
-    Kind::RateLimit,
-    Kind::Cut,
-    Kind::Stall,
-    Kind::Truncated,
-    Kind::Malformed,
-    Kind::Slow,
-    Kind::Lie,
-];
-
-/// Their names.
-pub(crate) const NAMES: [&str; 12] = [
-    "overload",
-    "outage",
-    "hang",
-    "lost-reply",
-    "kill",
-    "rate-limit",
-    "cut",
-    "stall",
-    "truncated",
-    "malformed",
-    "slow",
-    "lie",
-];
 
 /// What a refusal takes. Requests that were sent together arrive within this time, so none is taken for a repetition.
 pub(super) const REFUSAL: Duration = Duration::from_millis(100);
@@ -54,57 +23,53 @@ const MINUTE: Duration = Duration::from_secs(60);
 /// The most incidents of a drawn case.
 const MOST_DRAWN: u64 = 3;
 
-impl Kind {
-    pub(super) fn name(self) -> &'static str {
-        NAMES[KINDS.iter().position(|kind| *kind == self).expect("all are listed")]
-    }
-
-    fn applies_to(self, host: &str) -> bool {
-        match self {
-            Self::Cut | Self::Stall | Self::Truncated | Self::Malformed | Self::Lie => {
-                host == PROVIDER
-            }
-            Self::LostReply => host != PROVIDER,
-            _ => true,
-        }
+fn applies(kind: Kind, host: &str) -> bool {
+    match kind {
+        Kind::Cut | Kind::Stall | Kind::Truncated | Kind::Malformed | Kind::Lie => host == PROVIDER,
+        Kind::LostReply => host != PROVIDER,
+        _ => true,
     }
 }
 
-impl Incident {
-    fn host(&self) -> &str {
-        self.at.as_deref().unwrap_or(PROVIDER)
-    }
-
-    /// How much later the reply comes.
-    pub(super) fn delay(&self) -> Duration {
-        if self.kind == Kind::Slow { self.lasts.unwrap_or(MINUTE) } else { Duration::ZERO }
-    }
+fn host_of(incident: &Incident) -> &str {
+    incident.at.as_deref().unwrap_or(PROVIDER)
 }
 
-pub(super) fn check(job: &Job, mistakes: &mut Mistakes) {
-    for (place, incident) in job.incidents.iter().enumerate() {
-        let (host, kind) = (incident.host(), incident.kind);
-        let (key, reason) = if !job.services.iter().any(|name| name == host) {
-            ("at", format!("the hosts are {}", job.services.join(", ")))
-        } else if !kind.applies_to(host) {
-            let other = if host == PROVIDER { "a tool, which `at` names" } else { "the provider" };
-            ("kind", format!("this happens only at {other}"))
+/// How much later the reply comes.
+pub(super) fn delay(incident: &Incident) -> Duration {
+    if incident.kind == Kind::Slow { incident.lasts.unwrap_or(MINUTE) } else { Duration::ZERO }
+}
+
+/// The faults from the place `first_table` on were written as `[[incident]]`, and have the keys of that table.
+pub(super) fn check(job: &Job, first_table: usize, mistakes: &mut Mistakes) {
+    for (place, incident) in &job.incidents {
+        let (host, kind) = (host_of(incident), incident.kind);
+        let ([of_fault, of_table], reason) = if !job.services.iter().any(|name| name == host) {
+            (["host", "at"], format!("the hosts are {}", job.services.join(", ")))
+        } else if !applies(kind, host) {
+            let other =
+                if host == PROVIDER { "a tool, whose host it must name" } else { "the provider" };
+            (["incident", "kind"], format!("this happens only at {other}"))
         } else if incident.request == 0 {
-            ("request", "the first request has the number 1".to_owned())
+            (["nth", "request"], "the first request has the number 1".to_owned())
         } else if incident.times == Some(0) || incident.times.is_some() && kind == Kind::Outage {
-            ("times", "it must be at least 1, and an outage has `for` in its place".to_owned())
+            (["times"; 2], "it must be at least 1, and an outage has `for` in its place".to_owned())
         } else if incident.lasts.is_some() && ![Kind::Outage, Kind::Slow].contains(&kind) {
-            ("for", "only `outage` and `slow` have a length".to_owned())
+            (["for"; 2], "only `outage` and `slow` have a length".to_owned())
         } else {
             continue;
         };
-        mistakes.push((format!("incident[{place}].{key}"), reason));
+        let path = match place.checked_sub(first_table) {
+            Some(table) => format!("incident[{table}].{of_table}"),
+            None => format!("fault[{place}].{of_fault}"),
+        };
+        mistakes.push((path, reason));
     }
 }
 
-/// The incidents of a run that have begun, by their places in the file.
+/// The incidents of a run that have begun, by their places among its faults.
 #[derive(Default)]
-pub(super) struct Begun(BTreeMap<usize, Hit>);
+pub(crate) struct Begun(BTreeMap<usize, Hit>);
 
 struct Hit {
     /// The digest of the request, by which its repetitions are known.
@@ -119,12 +84,14 @@ impl Begun {
     pub(super) fn hit<'a>(
         &mut self,
         job: &'a Job,
-        (host, number, contents): (&str, u32, u64),
+        host: &str,
+        number: u32,
+        contents: u64,
         now: Time,
     ) -> Option<&'a Incident> {
-        for (place, incident) in job.incidents.iter().enumerate() {
-            let is_hit = match self.0.get(&place) {
-                _ if incident.host() != host => false,
+        for (place, incident) in &job.incidents {
+            let is_hit = match self.0.get(place) {
+                _ if host_of(incident) != host => false,
                 // Another incident may have taken its request, and it then takes the next.
                 None => number >= incident.request,
                 Some(hit) if incident.kind == Kind::Outage => {
@@ -137,7 +104,7 @@ impl Begun {
                 }
             };
             if is_hit {
-                let hit = self.0.entry(place).or_insert(Hit {
+                let hit = self.0.entry(*place).or_insert(Hit {
                     contents,
                     count: 0,
                     first: now,
@@ -154,6 +121,19 @@ impl Begun {
     pub(super) fn has(&self, place: usize) -> bool {
         self.0.contains_key(&place)
     }
+
+    /// What they have done, in the order of their beginnings.
+    pub(crate) fn events(&self, job: &Job) -> Vec<FaultEvent> {
+        let mut events = Vec::new();
+        for (fault, hit) in &self.0 {
+            let injected =
+                Injected::Scheduled(Box::new(Fault::Request(job.incidents[fault].clone())));
+            let (at, ended, changed) = (hit.first, Some(hit.last), hit.count.into());
+            events.push(FaultEvent { fault: *fault, at, ended, injected, changed });
+        }
+        events.sort_by_key(|event| event.at);
+        events
+    }
 }
 
 impl Job {
@@ -168,10 +148,10 @@ impl Job {
         only: Option<&[&str]>,
     ) -> Vec<Incident> {
         let mut choices = Vec::new();
-        for kind in KINDS {
+        for (kind, _) in Kind::ALL {
             // No program can be right with a liar as its only model.
             let is_wanted = only.map_or(kind != Kind::Lie, |names| names.contains(&kind.name()));
-            let hosts = requests.iter().filter(|(host, _)| is_wanted && kind.applies_to(host));
+            let hosts = requests.iter().filter(|(host, _)| is_wanted && applies(kind, host));
             choices.extend(hosts.map(|(host, count)| (kind, host.as_str(), u64::from(*count))));
         }
         let Some(lap) = number.checked_div(choices.len() as u64) else { return Vec::new() };

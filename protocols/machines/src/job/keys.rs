@@ -112,59 +112,6 @@ pub(crate) struct Tool {
     pub(crate) time: Option<CallTime>,
 }
 
-/// A fault that hits one request of the job.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(rename = "JobIncident")]
-pub(crate) struct Incident {
-    /// What happens.
-    pub(crate) kind: Kind,
-    /// Host of the tool that the request goes to; by default it goes to the provider.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) at: Option<String>,
-    /// Number of the request among those to that host, from 1.
-    pub(crate) request: u32,
-    /// Number of attempts that it hits: that request, and its next repetitions; by default 1.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) times: Option<u32>,
-    /// Length of an `outage`, by default for ever; or the delay of `slow`, by default one minute.
-    #[serde(rename = "for")]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) lasts: Option<Duration>,
-}
-
-#[derive(
-    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(rename_all = "kebab-case")]
-#[schemars(rename = "JobIncidentKind")]
-pub(crate) enum Kind {
-    /// The request is refused with 529 or 503.
-    Overload,
-    /// This and all later requests to the host are refused with 503.
-    Outage,
-    /// It is carried out, and no reply comes.
-    Hang,
-    /// It is carried out, and the job is killed before the reply.
-    Kill,
-    /// A tool acts, and closes the connection without a reply.
-    LostReply,
-    /// It is refused with 429 and `Retry-After`.
-    RateLimit,
-    /// The connection ends in the middle of the answer.
-    Cut,
-    /// The answer stops in its middle, and the connection stays open.
-    Stall,
-    /// The answer ends early, as at a limit on tokens.
-    Truncated,
-    /// The answer does not have the form that was asked for.
-    Malformed,
-    /// The reply comes late.
-    Slow,
-    /// The model gives a wrong answer.
-    Lie,
-}
-
 const fn one_hour() -> Duration {
     Duration::from_secs(3_600)
 }

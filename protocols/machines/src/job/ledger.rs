@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sim_core::fault::{Incident, IncidentKind as Kind};
 use sim_core::gauge::{Measure, Metric};
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::machine::Evidence;
@@ -9,8 +10,8 @@ use sim_core::meaning::{Better, Column, Described};
 use sim_core::providers::Traffic;
 use sim_core::time::Time;
 
-use super::incidents::{Begun, NAMES};
-use super::keys::{Incident, Kind, Tool};
+use super::incidents::Begun;
+use super::keys::Tool;
 use super::tools::Effects;
 use super::{Job, Requests};
 use crate::invariant::Invariant;
@@ -80,7 +81,7 @@ pub(crate) struct Ledger {
     /// The hosts that it has looked up in vain.
     pub(crate) strangers: BTreeSet<String>,
 
-    pub(super) begun: Begun,
+    pub(crate) begun: Begun,
     pub(super) traffic: Option<Traffic>,
     /// By the place of the tool.
     pub(super) effects: BTreeMap<usize, Effects>,
@@ -287,21 +288,14 @@ impl Ledger {
 
     /// Adds that each written incident must hit a request. A search need not reach all those that it draws.
     pub(crate) fn add_incidents(&self, job: &Job, evidence: &mut Evidence) {
-        for (place, incident) in job.incidents.iter().enumerate() {
-            let name = format!("incident {} ({})", place + 1, incident.kind.name());
-            evidence.goal(name, self.begun.has(place), String::new());
+        for (number, (place, incident)) in (1..).zip(&job.incidents) {
+            let name = format!("incident {number} ({})", incident.kind.name());
+            evidence.goal(name, self.begun.has(*place), String::new());
         }
     }
 
-    /// Adds the incidents that have reached the job, and what weakens a pass.
+    /// Adds what weakens a pass.
     pub(crate) fn add_doubts(&self, job: &Job, evidence: &mut Evidence) {
-        evidence.injected.extend(NAMES.map(|name| (name, 0)));
-        for (_, incident) in
-            job.incidents.iter().enumerate().filter(|(place, _)| self.begun.has(*place))
-        {
-            evidence.injected.insert(incident.kind.name(), 1);
-        }
-
         if let Some((what, first)) = self.excused.clone() {
             evidence.doubt(
                 what,

@@ -4,12 +4,13 @@ use serde_json::json;
 use sim_core::call_failures::CallFailures;
 use sim_core::call_time::CallTime;
 use sim_core::digest::Digest;
+use sim_core::fault::IncidentKind as Kind;
 use sim_core::providers::{Providers, Served, Traffic};
 use sim_core::rng::Ratio;
 use sim_core::time::{Duration, DurationRange};
 
 use super::incidents::{REFUSAL, RETRY_AFTER};
-use super::keys::{Agent, Incident, Kind};
+use super::keys::Agent;
 use super::question::{Api, BYTES_OF_TOKEN, Question};
 use super::reply::{self, Reply, Said};
 use super::script::Source;
@@ -191,7 +192,7 @@ fn say(arrival: &mut Arrival<'_>, question: &Question, agent: &Agent) -> Said {
 }
 
 fn answer(arrival: &mut Arrival<'_>, question: &Question, said: &Said, takes: Duration) -> Plan {
-    let delay = arrival.incident.map(Incident::delay).unwrap_or_default();
+    let delay = arrival.incident.map(super::incidents::delay).unwrap_or_default();
     let is_stalled = arrival.is(Kind::Stall);
     let is_cut = is_stalled || arrival.is(Kind::Cut);
     arrival.ledger.failed_calls += u64::from(is_cut || arrival.is(Kind::Hang));

@@ -5,12 +5,12 @@ use std::task::{Context, Poll, Waker};
 
 use serde_json::json;
 use sim_core::digest::Digest;
+use sim_core::fault::{Incident, IncidentKind as Kind};
 use sim_core::machine::Act as Told;
 use sim_core::time::{Duration, Time};
 
 use super::http::{self, Flaw, LARGEST_REQUEST, Request};
 use super::incidents::REFUSAL;
-use super::keys::{Incident, Kind};
 use super::ledger::Ledger;
 use super::{JOB, Job, PROVIDER, provider, tools};
 use crate::logs::tell;
@@ -197,7 +197,7 @@ impl Server {
 
         let number = ledger.count_request(host);
         let contents = Digest::of(&(&request.method, &request.target, &request.body));
-        let incident = ledger.begun.hit(job, (host, number, contents), now);
+        let incident = ledger.begun.hit(job, host, number, contents, now);
         ledger.note_incident(incident);
         peer.number = number;
 

@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
 use sim_core::digest::Digest;
+use sim_core::fault::IncidentKind as Kind;
 use sim_core::time::Duration;
 
 use super::http::Request;
 use super::incidents::{REFUSAL, RETRY_AFTER};
-use super::keys::{Incident, Kind, Tool};
+use super::keys::Tool;
 use super::ledger::EFFECTS;
 use super::server::{Act, Arrival, HTTP_PORT, Plan};
 use super::{PROVIDER, http, quote};
@@ -190,7 +191,7 @@ fn reply(arrival: &Arrival<'_>, endpoint: &Endpoint, told: Option<String>, body:
     let mut plan = Vec::from_iter(told.map(|words| (Duration::ZERO, Act::Tell(words))));
 
     plan.extend(arrival.withheld(takes.max(REFUSAL)).unwrap_or_else(|| {
-        let after = takes + arrival.incident.map(Incident::delay).unwrap_or_default();
+        let after = takes + arrival.incident.map(super::incidents::delay).unwrap_or_default();
         let body = if arrival.request.method == "HEAD" { "" } else { body };
         let words = format!("replies to {}", arrival.name());
         vec![(after, Act::Tell(words)), (after, Act::Send(http::response(200, &[], body)))]

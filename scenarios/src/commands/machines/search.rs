@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
+use sim_core::fault::IncidentKind;
 use sim_core::machine::Programs;
 use sim_core::progress::Probe;
 use sim_core::time::Duration;
@@ -117,7 +118,7 @@ fn programs(point: &Point) -> &dyn Programs {
 pub(crate) fn style(point: &Point, whole: &str) -> Style<'static> {
     Style {
         is_of_machines: true,
-        has_job: programs(point).incident_kinds().is_some(),
+        has_job: point.has_job(),
         has_clients: programs(point).has_clients(),
         names: point.names(),
         whole: whole.to_owned(),
@@ -147,7 +148,7 @@ fn task(
     if !options.is_quiet {
         task.announce = |line| _ = writeln!(std::io::stderr(), "{line}");
     }
-    let has_job = programs(point).incident_kinds().is_some();
+    let has_job = point.has_job();
     (task.first_seed, task.runs) = match options.seeds {
         Some(seeds) if (0..seeds.len()).any(|at| seeds.get(at) != seeds.get(0) + at) => {
             let message = "a search takes its cases in a row";
@@ -158,9 +159,9 @@ fn task(
     };
 
     let named = search.faults;
-    let all = match programs(point).incident_kinds() {
-        Some(kinds) => kinds.to_vec(),
-        None => Vec::from_iter(Policy::of(point.entry).names()),
+    let all = match has_job {
+        true => IncidentKind::ALL.map(|(_, name)| name).to_vec(),
+        false => Vec::from_iter(Policy::of(point.entry).names()),
     };
     let mut kinds = Vec::new();
     for name in named.iter().flatten() {

@@ -553,7 +553,9 @@ impl Derivation<'_> {
     fn moments(&mut self, moment: DurationRange) {
         let faults = self.faults();
         for (place, fault) in faults.iter().enumerate() {
-            if fault.get("profile").is_none() && fault.get("on").is_none() {
+            let is_incident =
+                fault.get("kind").and_then(text_of) == Some(FaultKind::Incident.name());
+            if fault.get("profile").is_none() && fault.get("on").is_none() && !is_incident {
                 // The two directions of a link fail together.
                 let is_mirrored = faults.iter().any(|other| are_mirrored(fault, other));
                 let moment = if is_mirrored { DurationRange::exactly(moment.min) } else { moment };
@@ -628,6 +630,7 @@ impl Derivation<'_> {
         let end = |spec: &FaultSpec| {
             let first = match spec.when {
                 When::At(at) => at.max,
+                When::Requested => Duration::ZERO,
                 When::On { after, since, .. } => usual.max(since) + after,
             };
             let lasts = match &spec.fault {

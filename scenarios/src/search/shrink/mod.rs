@@ -21,7 +21,6 @@ mod single;
 mod storm;
 mod written;
 mod trial;
-mod incidents;
 mod passes;
 
 use records::guard::guarded;

@@ -7,8 +7,6 @@ use serde_json::json;
 
 use super::document::{self, Step};
 use super::{Allow, FailingCase, Shrinker, Shrunk};
-use crate::base::key;
-use crate::load::machines::JOB;
 
 impl Shrinker<'_> {
     /// All passes, from the coarse to the fine.
@@ -16,8 +14,9 @@ impl Shrinker<'_> {
     /// While targets are still roles and draws, one seed fails as well as another and a smaller
     /// cluster as a large one; so strikes are thinned out first, and get their names in the end.
     pub(super) fn all(&mut self) {
-        if self.best.document[key::PROTOCOL.path][JOB].is_object() {
-            self.pass(Self::leave_out_incidents);
+        // The case of a job differs from its scenario only in its faults.
+        if self.task.point.has_job() {
+            self.pass(Self::leave_out_strikes);
             return self.pass(Self::hit_less_often);
         }
 

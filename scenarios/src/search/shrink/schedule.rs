@@ -3,6 +3,7 @@
 use crate::base::key;
 use records::guard::shielded;
 use serde_json::{Value as Json, json};
+use sim_core::fault::Incident;
 use sim_core::fault::{Fault, FaultSpec, When};
 use sim_core::target::Target;
 use sim_core::time::{Duration, DurationRange};
@@ -41,7 +42,7 @@ pub(super) fn spec(entry: &Json) -> Option<FaultSpec> {
 fn fixed_time(spec: &FaultSpec) -> Option<Duration> {
     match spec.when {
         When::At(DurationRange { min, max }) => (min == max).then_some(min),
-        When::On { .. } => None,
+        When::On { .. } | When::Requested => None,
     }
 }
 
@@ -60,8 +61,27 @@ impl Shrinker<'_> {
         minimise(entries(&base), &mut |schedules| {
             let candidates: Vec<Json> =
                 schedules.iter().map(|faults| scheduled(&base, faults.clone())).collect();
-            self.try_all(&candidates, Allow::Any)
+            // No draw decides what an incident hits, so another seed would only cost time.
+            let seeds = if self.task.point.has_job() { 0 } else { super::trial::FEW_SEEDS };
+            self.try_on(&candidates, Allow::Any, seeds)
         });
+    }
+
+    /// Lets each incident hit as few attempts as possible.
+    pub(super) fn hit_less_often(&mut self) {
+        for place in 0..entries(&self.best.document).len() {
+            let (base, mut candidates) = (self.best.document.clone(), Vec::new());
+            let mut faults = entries(&base);
+            let Some(Fault::Request(incident)) = spec(&faults[place]).map(|it| it.fault) else {
+                continue;
+            };
+            for times in 1..incident.times.unwrap_or(1) {
+                faults[place] =
+                    json!(FaultSpec::from(Incident { times: Some(times), ..incident.clone() }));
+                candidates.push(scheduled(&base, faults.clone()));
+            }
+            self.try_on(&candidates, Allow::Any, 0);
+        }
     }
 
     /// Leaves out nodes and strikes, even if it takes another seed out of many.

@@ -17,7 +17,7 @@ use crate::load::point::{self, Point};
 
 /// The other seeds that most candidates are tried on; all of them only where one strike or one node
 /// less is at stake.
-const FEW_SEEDS: u64 = 12;
+pub(super) const FEW_SEEDS: u64 = 12;
 
 /// Other seeds of a program, whose runs take long.
 const SEEDS_OF_A_PROGRAM: u64 = 3;

@@ -47,13 +47,14 @@ pub fn sentence(case: &FailingCase) -> String {
 
 pub(crate) fn in_words(document: &Json, nodes: u32, faults: &[FaultSpec]) -> String {
     let nodes = if nodes == 1 { "1 node".to_owned() } else { format!("{nodes} nodes") };
-    let first = crate::load::machines::incidents_in_words(document).unwrap_or(nodes);
-    let parts: Vec<String> = [first].into_iter().chain(faults.iter().map(strike)).collect();
-    parts.join("; ")
+    let mut parts = Vec::from_iter(key::JOB.of(document).is_none().then_some(nodes));
+    parts.extend(faults.iter().map(strike));
+    if parts.is_empty() { "no incident".to_owned() } else { parts.join("; ") }
 }
 
 fn strike(spec: &FaultSpec) -> String {
     let when = match spec.when {
+        When::Requested => return spec.fault.to_string(),
         When::At(at) => format!("at {at}"),
         When::On { landmark, nth, after, since } => {
             // A protocol event is written as in the scenario.

@@ -122,6 +122,10 @@ fn described(point: &Point, strike: &FaultEvent) -> String {
         }
         other => other.to_string(),
     };
+    // Its words say when it began, and for how long.
+    if matches!(fault, Some(Fault::Request(_))) {
+        return what;
+    }
 
     let from = match strike.at.as_nanos() {
         0 => "the start".to_owned(),

@@ -227,7 +227,8 @@ fn has_no_state(kind: FaultKind, injected: &Injected) -> bool {
         | FaultKind::Restart
         | FaultKind::Churn
         | FaultKind::Deploy
-        | FaultKind::ClientCrash => true,
+        | FaultKind::ClientCrash
+        | FaultKind::Incident => true,
         FaultKind::SwizzleClog => !matches!(injected, Injected::Clog(_)),
         _ => false,
     }

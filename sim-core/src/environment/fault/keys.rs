@@ -6,7 +6,7 @@ mod write;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 
-use super::{CrashKeeps, Exit, FaultKind, FaultSpec, Shape};
+use super::{CrashKeeps, Exit, FaultKind, FaultSpec, IncidentKind, Shape};
 use crate::environment::adversary::Strategy;
 use crate::environment::target::Targets;
 use crate::interface::protocol_event::ProtocolEventKind;
@@ -54,7 +54,7 @@ keys! {
     at: DurationRange,
         "time of the first occurrence, or a range from which it is drawn", "or `on`";
     on: ProtocolEventKind, "protocol event that triggers the fault", "or `at`";
-    nth: u32, "occurrence of the event, counted over all nodes", "1";
+    nth: u32, "occurrence of the event, counted over all nodes; for an incident, number of the request to its host", "1";
     since: Duration, "time from which the occurrences of the event are counted", "0ms";
     after: Duration, "delay after the event", "0ms";
     every: DurationRange,
@@ -110,6 +110,9 @@ keys! {
     strategy: Strategy, "attack strategy of the nodes", "`[adversary]`";
     against: Targets,
         "victims of a strategy that treats nodes differently", "half of the honest nodes; in a stored run, `odd`";
+    incident: IncidentKind, "what happens to the request of a job, such as overload, hang or kill", "needed";
+    host: String, "host of the tool that the request goes to", "the provider";
+    times: u32, "number of attempts that an incident hits: the request, and its next repetitions", "1";
 }
 
 /// The keys that say when, which every kind has.

@@ -165,6 +165,9 @@ kinds! {
     Add "add" ["target"]
         "an operator takes nodes into the cluster; the protocol must have member changes",
         "members to add", r#"kind = "add", target = "n3", at = "5s""#;
+    Incident "incident" ["incident" "host" "nth" "times" "for"]
+        "an incident hits a request of a job, by its number `nth` and not by a time", "requests hit",
+        r#"kind = "incident", incident = "overload", nth = 2, times = 3"#;
 }
 
 impl FaultKind {

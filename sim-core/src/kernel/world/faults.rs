@@ -326,6 +326,7 @@ impl World<'_> {
                 self.write(active, Clone::clone);
                 self.send_away(active, *clients);
             }
+            Fault::Request(_) => unreachable!("an incident has no time, so it is never planned"),
         }
     }
 

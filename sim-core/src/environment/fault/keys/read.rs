@@ -1,6 +1,8 @@
 //! Parsing of a `[[fault]]`: from keys to a fault.
 
-use super::super::{ClockTrouble, DiskTrouble, Exit, Fault, FaultKind, FaultSpec, Loss, When};
+use super::super::{
+    ClockTrouble, DiskTrouble, Exit, Fault, FaultKind, FaultSpec, Incident, Loss, When,
+};
 use super::{Keys, WHEN};
 use crate::environment::adversary::AttackSpec;
 use crate::environment::link_fault::LinkFault;
@@ -19,6 +21,7 @@ impl Keys {
         let knobs = self.kind.info().knobs;
         let momentary = !self.kind.lasts() && !knobs.contains(&"restart_after");
         let stray = |key: &&str| match *key {
+            key if self.kind == FaultKind::Incident => !knobs.contains(&key),
             "nth" | "since" | "after" => self.on.is_none(),
             "every" => self.on.is_some() || self.rate.is_some(),
             "rate" => self.on.is_some(),
@@ -189,6 +192,19 @@ impl Keys {
         Ok(Fault::Corrupt { target: self.target()?, conduct })
     }
 
+    fn incident(&self) -> Result<Fault, String> {
+        if self.lasts.is_some_and(|lasts| lasts.min != lasts.max) {
+            return Err("the `for` of an incident is one duration, and no range".into());
+        }
+        Ok(Fault::Request(Incident {
+            kind: self.need("incident", self.incident, "\"overload\"")?,
+            at: self.host.clone(),
+            request: self.nth.unwrap_or(1),
+            times: self.times,
+            lasts: self.lasts.map(|lasts| lasts.min),
+        }))
+    }
+
     fn fault(&self) -> Result<Fault, String> {
         Ok(match self.kind {
             FaultKind::Partition => self.partition()?,
@@ -251,6 +267,7 @@ impl Keys {
             }
             FaultKind::Remove => Fault::Members { target: self.target()?, joins: false },
             FaultKind::Add => Fault::Members { target: self.target()?, joins: true },
+            FaultKind::Incident => self.incident()?,
         })
     }
 
@@ -275,7 +292,11 @@ impl TryFrom<Keys> for FaultSpec {
         if let Some(key) = keys.stray() {
             return Err(format!("`{key}` does not apply to this {} fault", keys.name()));
         }
-        let (fault, when) = (keys.fault()?, keys.when()?);
+        let fault = match keys.fault()? {
+            Fault::Request(incident) => return Ok(incident.into()),
+            other => other,
+        };
+        let when = keys.when()?;
         let has_source = fault.targets().iter().any(|it| matches!(it, Target::Source(_)));
         if has_source && keys.on.is_none() {
             return Err("`source` is the node that has an event, so the fault needs `on`".into());

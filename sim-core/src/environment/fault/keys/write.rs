@@ -3,13 +3,14 @@
 use super::super::{ClockTrouble, DiskTrouble, Exit, Fault, FaultSpec, Loss, When};
 use super::Keys;
 use crate::environment::link_fault::LinkFault;
-use crate::values::time::Shift;
+use crate::values::time::{DurationRange, Shift};
 
 impl From<FaultSpec> for Keys {
     fn from(spec: FaultSpec) -> Self {
         let mut keys = Self::of(spec.fault.kind());
         match spec.when {
             When::At(at) => keys.at = Some(at),
+            When::Requested => {}
             When::On { landmark, nth, after, since } => {
                 keys.since = (!since.is_zero()).then_some(since);
                 (keys.on, keys.nth, keys.after) = (Some(landmark), Some(nth), Some(after));
@@ -94,6 +95,11 @@ impl From<FaultSpec> for Keys {
             Fault::Surge { factor } => keys.factor = Some(factor),
             Fault::RequestTwice { probability } => keys.probability = Some(probability),
             Fault::ClientCrash { clients } => keys.clients = Some(clients),
+            Fault::Request(incident) => {
+                (keys.incident, keys.host) = (Some(incident.kind), incident.at);
+                (keys.nth, keys.times) = (Some(incident.request), incident.times);
+                keys.lasts = incident.lasts.map(DurationRange::exactly);
+            }
         }
         keys
     }
