@@ -146,7 +146,9 @@ fn parting(failure: &Path, shown: &Shown<'_>) -> Result<Option<Parting>, Error> 
 pub(super) fn warn(
     folder: &Path,
     number: u64,
-    (scenario, point, seed): (&Scenario, &Point, u64),
+    scenario: &Scenario,
+    point: &Point,
+    seed: u64,
     terminal: &Terminal,
 ) -> Result<(), Error> {
     let run = TracedRun::of(point, seed)?;

@@ -53,7 +53,7 @@ pub(crate) fn check(
         let object = object(&history, named, &shown)?;
         let tell = |line: &str| terminal.note(line);
         let found =
-            object.map(|object| linearizability(&all, &history, (object, args.states), &tell));
+            object.map(|object| linearizability(&all, &history, object, args.states, &tell));
         (found.unwrap_or_else(Finding::nothing), object.map(Object::name))
     };
     if found.code == 0 && !all.iter().any(|it| matches!(it.outcome, CallOutcome::Ok { .. })) {
@@ -156,7 +156,8 @@ fn reason(history: &[&Asked], object: Object) -> String {
 fn linearizability<'a>(
     all: &'a [Exchange],
     history: &[Recorded],
-    (object, states): (Object, usize),
+    object: Object,
+    states: usize,
     tell: &dyn Fn(&str),
 ) -> Finding<'a> {
     let model = object.name().replace("kv", "key-value store");

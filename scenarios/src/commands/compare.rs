@@ -109,7 +109,7 @@ pub(crate) fn compare(
     let (has_extra, extra) = (extra.is_some(), extra.unwrap_or_default());
     let settings = SideSettings::of_comparison(&compared, plan.as_ref());
     let screen_of = |is_whole: bool| {
-        brief::screen((&compared, &conclusions, &extra), (plan.as_ref(), &gate), is_whole)
+        brief::screen(&compared, &conclusions, &extra, (plan.as_ref(), &gate), is_whole)
     };
     let mut screen = screen_of(terminal.is_verbose() || terminal.wants_markdown());
     if terminal.is_verbose() {

@@ -107,7 +107,7 @@ pub(crate) fn conclude(
     let details = (cause, held_out.as_ref());
     let (written, screen) = pool(jobs)?.join(
         || manifest.write(folder),
-        || first_screen(&findings, &summary, details, (budget, &extra), (folder, &command)),
+        || first_screen(&findings, &summary, details, (budget, &extra), folder, &command),
     );
     let screen = written.and(screen)?;
     // An interrupted sweep should end at once, and an expected failure needs no fix.
@@ -185,7 +185,8 @@ pub(super) fn first_screen(
     summary: &Summary,
     details: (Option<&Failure>, Option<&HeldOut>),
     extra: (Option<Budget>, &Checked),
-    (folder, command): (&Folder, &str),
+    folder: &Folder,
+    command: &str,
 ) -> Result<Screen, Error> {
     let (screen, table) = screen::sweep::screen(findings, summary, details, extra);
     let highest = findings.headline.filter(|_| findings.failed.is_empty()).and_then(|it| it.run);

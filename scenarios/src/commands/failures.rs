@@ -194,7 +194,7 @@ impl FailureStore<'_> {
         // To start programs takes long, however few the events are.
         let is_quick = self.shrinks == Shrinks::Fully || point.simulation.facts().slowness == 1;
         let shrinks = tries > 0 && failure.shown.is_some() && is_quick;
-        let smaller = shrinks.then(|| self.shrink(failure, point, &dir, (tries, terminal)));
+        let smaller = shrinks.then(|| self.shrink(failure, point, &dir, tries, terminal));
         let smaller = smaller.transpose().unwrap_or_else(|error| {
             terminal.warn(&format!("cannot shrink run {run}: {error}"));
             None
@@ -207,7 +207,8 @@ impl FailureStore<'_> {
         failure: &Failure,
         point: &Point,
         dir: &Path,
-        (most_tries, terminal): (u64, &Terminal),
+        most_tries: u64,
+        terminal: &Terminal,
     ) -> Result<Smaller, Error> {
         let (run, seed) = (failure.run, failure.seed);
         terminal.detail(&format!("  shrinking run {run}"));
@@ -232,7 +233,7 @@ impl FailureStore<'_> {
                     shrink::regression(point, seed, &shrunk, None),
                     self.plan.scenario_of(failure.point),
                 );
-                super::shrink::case_text(unwritten, &file, (scenario, point), &edits)
+                super::shrink::case_text(unwritten, &file, scenario, point, &edits)
             }
             None => text.clone(),
         };

@@ -37,7 +37,7 @@ pub(crate) fn frontier(
     let results = study.judge(&runs);
     let mut judged = Vec::new();
     for (cell, group) in cells.into_iter().zip(&results.groups) {
-        judged.push(search.judged(cell, group, (&study.plan, &attacks)));
+        judged.push(search.judged(cell, group, &study.plan, &attacks));
     }
     // Beyond the tolerance, a cell that cannot be checked is no failure. But a grid of such cells shows nothing.
     let is_blank =

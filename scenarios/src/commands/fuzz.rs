@@ -52,13 +52,13 @@ pub(crate) fn fuzz(args: &FuzzArgs, format: Format, terminal: &mut Terminal) -> 
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
     let command = same_search(args, &edits, terminal);
 
-    let unmet = written::unmet((&scenario, &edits), jobs, &watch, terminal)?;
+    let unmet = written::unmet(&scenario, &edits, jobs, &watch, terminal)?;
     if let Some(unmet) = unmet.as_ref().filter(|it| !it.is_worth_a_search) {
         return tell_unmet(unmet, &command, format, terminal);
     }
     if scenario.points[0].simulation.programs().is_some() {
         let left = Left { budget, time: watch.time_left(), unmet };
-        return of_programs(args, (&scenario, &edits), left, format, terminal);
+        return of_programs(args, &scenario, &edits, left, format, terminal);
     }
 
     let corpus = Corpus::shared(&scenario, args.out.as_deref());
@@ -144,7 +144,8 @@ struct Left {
 /// The search of `synod test` for a file of machines, with the budget of this command.
 fn of_programs(
     args: &FuzzArgs,
-    (scenario, edits): (&Scenario, &Edits),
+    scenario: &Scenario,
+    edits: &Edits,
     Left { budget, time, unmet }: Left,
     format: Format,
     terminal: &mut Terminal,

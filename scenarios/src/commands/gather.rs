@@ -160,7 +160,7 @@ pub(crate) fn gather(
         missing: Vec::new(),
     };
     let work = Work { plan, shard, jobs: job.jobs, stopped, made: &ticker };
-    let result = all((&work, &status), recipe.until.as_ref(), &mut kept, &mut taking);
+    let result = all(&work, &status, recipe.until.as_ref(), &mut kept, &mut taking);
     taking.progress.finish();
     let (made, seeds, adaptive) = result?;
     let runs = seeds.len() * plan.points.len() as u64;
@@ -170,7 +170,7 @@ pub(crate) fn gather(
     } = taking;
     aggregates::learn_horizons(plan, &mut folds);
     if job.shard.is_none() && made == runs {
-        capacity::find(plan, &mut folds, folder, (job.jobs, stopped))?;
+        capacity::find(plan, &mut folds, folder, job.jobs, stopped)?;
     }
     let is_sound = kept.is_sound();
     let finish_parts = || {
@@ -227,7 +227,8 @@ pub(super) fn describe(job: &SweepJob<'_>) -> Result<Vec<Aggregate>, Error> {
 
 /// Takes all runs, or as many as are needed.
 fn all(
-    (work, status): (&Work<'_>, sweep::Status<'_>),
+    work: &Work<'_>,
+    status: sweep::Status<'_>,
     until: Option<&Precision>,
     kept: &mut Kept,
     taking: &mut Sink<'_>,

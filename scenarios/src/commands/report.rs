@@ -37,7 +37,7 @@ pub(crate) fn report(
     if !files.is_empty() {
         let plan = PlanFile::read(&dir)?.plan_in(&dir, None)?;
         for file in &files {
-            write_file(Path::new(file), (&plan, &dir), jobs, terminal)?;
+            write_file(Path::new(file), &plan, &dir, jobs, terminal)?;
         }
         if keys.is_empty() && !args.contact_sheet && format != Format::Json {
             return Ok(0);
@@ -102,7 +102,8 @@ pub(crate) fn report(
 /// Writes the file of `--chart FILE` for a sweep whose tables are in `dir`.
 pub(super) fn write_file(
     file: &Path,
-    (plan, dir): (&Plan, &Path),
+    plan: &Plan,
+    dir: &Path,
     jobs: usize,
     terminal: &mut Terminal,
 ) -> Result<(), Error> {

@@ -101,7 +101,7 @@ pub(crate) fn scenario(args: &ReviewArgs, file: &Path) -> Result<String, Error> 
     };
     let request = Request { is_for_test: true, ..request };
     let (design, _) = system.design(layout.clone(), &request, None)?;
-    super::save::scenario(file, (&args.scenarios, &design.edits), args.seeds.as_ref())
+    super::save::scenario(file, &args.scenarios, &design.edits, args.seeds.as_ref())
 }
 
 pub(super) fn review(

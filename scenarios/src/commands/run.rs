@@ -85,8 +85,7 @@ pub(crate) fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Re
         terminal.document(&document)?;
         return Ok(code);
     }
-    screen::run::screen((&findings, &summary, &extra), &outcome, decided.clone())
-        .print(terminal)?;
+    screen::run::screen(&findings, &summary, &extra, &outcome, decided.clone()).print(terminal)?;
     if terminal.is_verbose() {
         terminal.line("")?;
         human(&scenario.name, point, &outcome, decided)

@@ -37,13 +37,14 @@ pub(super) fn save(
     seeds: Option<&Seeds>,
     terminal: &Terminal,
 ) -> Result<(), Error> {
-    write_new(file, &scenario(file, (references, laid), seeds)?, terminal)
+    write_new(file, &scenario(file, references, laid, seeds)?, terminal)
 }
 
 /// The text that the file would have.
 pub(super) fn scenario(
     file: &Path,
-    (references, laid): (&[String], &Edits),
+    references: &[String],
+    laid: &Edits,
     seeds: Option<&Seeds>,
 ) -> Result<String, Error> {
     if laid.profile.is_some() || references.iter().any(|it| it == "-") {
@@ -145,7 +146,7 @@ pub(super) fn scenario(
         text += &format!("{}{key} = {values}\n", if place == 0 { "\n[matrix]\n" } else { "" });
     }
     let text = crate::load::rewrite::shortened(&text).unwrap_or(text);
-    faithful(text, file, scenarios, (laid, seeds)).ok_or_else(|| {
+    faithful(text, file, scenarios, laid, seeds).ok_or_else(|| {
         Error::usage(
             "no single file can hold these curves",
             "synod curve SCENARIO --save FILE, for each",
@@ -204,7 +205,8 @@ fn faithful(
     text: String,
     file: &Path,
     mut scenarios: Vec<Scenario>,
-    (edits, seeds): (&Edits, Option<&Seeds>),
+    edits: &Edits,
+    seeds: Option<&Seeds>,
 ) -> Option<String> {
     let points: Vec<Point> = scenarios.iter_mut().flat_map(|it| it.points.drain(..)).collect();
     let is_same = |read: Scenario| {

@@ -108,18 +108,18 @@ impl Shown<'_> {
                 }
             }
             (Some(Export::Ndjson), _) => {
-                write_lines(out, (terminal, Terminal::json_line), |line| {
+                write_lines(out, terminal, Terminal::json_line, |line| {
                     line(&json!({ "run": stamp }).to_string())?;
                     let mut objects = ndjson::Lines::default();
                     self.each(steps, &mut |step| line(&objects.line(step))).map(drop)
                 })?;
             }
-            (Some(_), _) => write_lines(out, (terminal, Terminal::exact), |line| {
+            (Some(_), _) => write_lines(out, terminal, Terminal::exact, |line| {
                 line(&format!("# {stamp}"))?;
                 self.text(steps, line)
             })?,
             (None, _) if format == Format::Json => {
-                write_lines(None, (terminal, Terminal::exact), |line| self.document(steps, line))?;
+                write_lines(None, terminal, Terminal::exact, |line| self.document(steps, line))?;
             }
             (None, _) => self.lines(steps, terminal)?,
         }
@@ -297,7 +297,7 @@ fn exported(
 }
 
 fn write(text: &str, out: Option<&Path>, terminal: &mut Terminal) -> Result<(), Error> {
-    write_lines(out, (terminal, Terminal::exact), |line| {
+    write_lines(out, terminal, Terminal::exact, |line| {
         text.lines().try_for_each(|text| line(text).map(drop))
     })
 }
@@ -305,7 +305,8 @@ fn write(text: &str, out: Option<&Path>, terminal: &mut Terminal) -> Result<(), 
 /// Writes what `make` hands on to a file, or else to stdout.
 fn write_lines(
     out: Option<&Path>,
-    (terminal, print): (&mut Terminal, Print),
+    terminal: &mut Terminal,
+    print: Print,
     make: impl FnOnce(Lines<'_>) -> Result<(), Error>,
 ) -> Result<(), Error> {
     let Some(path) = out else {

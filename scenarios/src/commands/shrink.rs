@@ -70,7 +70,7 @@ pub(crate) fn shrink(
     }
     let unwritten = shrink::regression(&point, seed, &shrunk, args.known.as_deref());
     let file = args.out.as_deref().unwrap_or(Path::new("case.toml"));
-    let text = case_text(unwritten, file, (&scenario, &point), &edits);
+    let text = case_text(unwritten, file, &scenario, &point, &edits);
     let kept = match &args.out {
         Some(out) => crate::base::text_file::write(
             out,
@@ -112,7 +112,8 @@ struct Wanted {
 pub(super) fn case_text(
     unwritten: Unwritten,
     file: &Path,
-    (scenario, point): (&Scenario, &Point),
+    scenario: &Scenario,
+    point: &Point,
     edits: &Edits,
 ) -> String {
     if point.simulation.programs().is_none() || !Path::new(&scenario.shown).is_file() {
@@ -147,7 +148,7 @@ fn wanted(args: &ShrinkArgs, terminal: &Terminal) -> Result<Wanted, Error> {
     };
     let Recorded { scenario, point, place, seed, .. } = rerun::find(&source, run)?;
     super::machines::admit_stored(std::slice::from_ref(&point), &args.stored)?;
-    super::changed::warn(&source, run, (&scenario, &point, seed), terminal)?;
+    super::changed::warn(&source, run, &scenario, &point, seed, terminal)?;
     Ok(Wanted { scenario, point, place, seed, edits: PlanFile::read(&source)?.edits() })
 }
 

@@ -62,7 +62,7 @@ pub(crate) fn sweep(
     let wants_answer = !is_for_files && format != Format::Json && plan.runs() <= MOST_UNSTORED;
     let again =
         wants_answer.then(|| (recipe.scenarios.clone(), recipe.edits(), plan.seeds.clone()));
-    match (store((plan, recipe, resumed), args, (jobs, format), terminal), again) {
+    match (store(plan, recipe, resumed, args, jobs, format, terminal), again) {
         (Err(error @ Error::Io { .. }), Some((scenarios, edits, seeds)))
             if !terminal.has_results() =>
         {
@@ -96,9 +96,12 @@ fn answer_alone(plan: Plan, jobs: usize, terminal: &mut Terminal) -> Result<u8, 
 
 /// Makes the runs in the folder of the plan, or in the one that is `resumed`, and tells their verdict.
 fn store(
-    (mut plan, mut recipe, resumed): (Plan, PlanFile, Option<PathBuf>),
+    mut plan: Plan,
+    mut recipe: PlanFile,
+    resumed: Option<PathBuf>,
     args: &SweepArgs,
-    (jobs, format): (usize, Format),
+    jobs: usize,
+    format: Format,
     terminal: &mut Terminal,
 ) -> Result<u8, Error> {
     let (stopped, allow) = (interruption(), crate::load::permit::flag_for(&plan.points));
@@ -145,7 +148,7 @@ fn store(
             #[cfg(feature = "charts")]
             let chart =
                 args.keep.chart.as_ref().map(|file| {
-                    super::report::write_file(file, (&plan, folder.dir()), jobs, terminal)
+                    super::report::write_file(file, &plan, folder.dir(), jobs, terminal)
                 });
             drop(result);
             let code = judged.with(recipe, plan).finish(args.ending, folder, terminal)?;

@@ -76,7 +76,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
         overwrite::check(path, Output::Junit)?;
     }
     let interrupted = super::threads::interruption();
-    let searched = search_all(&planned, args, (jobs, &interrupted), format, terminal);
+    let searched = search_all(&planned, args, jobs, &interrupted, format, terminal);
     let (searched, mut unwritten) = searched.inspect_err(|error| report(error, terminal))?;
 
     planned.retain(|(plan, _)| !machines::is_searched(plan) || machines::is_swept(&plan.points[0]));
@@ -191,7 +191,7 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
         args.out
             .iter()
             .try_for_each(|out| terminal.exact(&format!("results  {}", out.display())))?;
-        next((&suites[..swept], &wordings), &plans, &edits, terminal)?;
+        next(&suites[..swept], &wordings, &plans, &edits, terminal)?;
         if terminal.is_verbose() {
             terminal.line(&format!(
                 "{passed} passed, {failed} failed, {inconclusive} inconclusive  (exit {code})"
@@ -212,7 +212,8 @@ pub(crate) fn test(args: &TestArgs, format: Format, terminal: &mut Terminal) -> 
 fn search_all(
     planned: &[(Plan, Details)],
     args: &TestArgs,
-    (jobs, interrupted): (usize, &AtomicBool),
+    jobs: usize,
+    interrupted: &AtomicBool,
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<(Vec<Searched>, Vec<Error>), Error> {
@@ -519,7 +520,8 @@ fn one(
             &wording.summary,
             (None, None),
             (None, &crate::output::extra_runs::Checked::default()),
-            (folder, &command),
+            folder,
+            &command,
         )?;
     }
     let judgements = evaluated.first().map_or(&[][..], Vec::as_slice);
@@ -546,7 +548,8 @@ fn one(
 
 /// Prints the command that shows the worst failure, or else one that looks for more.
 fn next(
-    (suites, wordings): (&[Suite], &[Wording]),
+    suites: &[Suite],
+    wordings: &[Wording],
     plans: &[&Plan],
     edits: &Edits,
     terminal: &mut Terminal,

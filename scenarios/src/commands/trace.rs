@@ -88,8 +88,8 @@ pub(crate) fn trace(
     #[cfg(feature = "charts")]
     if let Some(file) = &args.chart {
         match args.requests {
-            true => page::requests((&point, &run), file)?,
-            false => chart((&point, &run), &args.view, file)?,
+            true => page::requests(&point, &run, file)?,
+            false => chart(&point, &run, &args.view, file)?,
         }
         if format == Format::Json {
             let document = serde_json::json!({ "seed": seed, "chart": file.to_string_lossy() });
@@ -203,7 +203,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
     let shown = clean(&scenario.name);
     terminal.note(format!("asked    run {run} of {shown}: seed {seed} {label}").trim_end());
     super::made_on::changed_for(&point, &folder).iter().for_each(|line| terminal.warn(line));
-    super::changed::warn(&folder, run, (&scenario, &point, seed), terminal)?;
+    super::changed::warn(&folder, run, &scenario, &point, seed, terminal)?;
     let again =
         format!("{} trace {} --run {run}{}", program(), super::quoted(name), flag_for([&point]));
     Ok(Chosen { scenario, point, place, seed, again })
@@ -211,7 +211,7 @@ fn chosen(args: &TraceArgs, terminal: &Terminal) -> Result<Chosen, Error> {
 
 /// Draws a run within the window of `view`, or else around its faults and its outcome.
 #[cfg(feature = "charts")]
-fn chart((point, run): (&Point, &TracedRun), view: &ViewArgs, file: &Path) -> Result<(), Error> {
+fn chart(point: &Point, run: &TracedRun, view: &ViewArgs, file: &Path) -> Result<(), Error> {
     use super::figure;
     let mut recorder = crate::tell::course::Recorder::new(point, u64::MAX);
     run.stream(point, &mut recorder)?;

@@ -56,8 +56,7 @@ impl<'a> Gate<'a> {
                         status = status.max(Status::Undecided);
                     }
                     let doubt = row.filter(|_| status.passes()).and_then(|it| {
-                        harmless(threshold, thresholds)
-                            .or_else(|| doubt(compared, it, (side, point)))
+                        harmless(threshold, thresholds).or_else(|| doubt(compared, it, side, point))
                     });
                     if doubt.is_some() {
                         status = Status::Undecided;
@@ -96,7 +95,7 @@ fn harmless(threshold: &Threshold, all: &[Threshold]) -> Option<String> {
 }
 
 /// Why the runs of the first side and of this one could not have shown a change of the row's figure.
-fn doubt(compared: &Compared<'_>, row: &Row, (side, point): (usize, usize)) -> Option<String> {
+fn doubt(compared: &Compared<'_>, row: &Row, side: usize, point: usize) -> Option<String> {
     let (metric, observed) =
         (row.metric.as_str(), [0, side].map(|at| &compared.standings[at].observed));
     let watched = Watched::of(metric);

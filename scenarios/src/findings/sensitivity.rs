@@ -124,7 +124,7 @@ impl Sensitivity {
             return None;
         }
         let points = vec![&plan.points[headline.point]];
-        let found = measure((points, plan.seeds), (headline.metric, headline.is_mean), budget)?;
+        let found = measure(points, plan.seeds, (headline.metric, headline.is_mean), budget)?;
         let whole = Some(headline.middle.value);
         Some(Self { place: findings.labels.at(headline.point), whole, ..found })
     }
@@ -154,7 +154,7 @@ impl Sensitivity {
         }
         let points = sides.map(|side| &plan.points[plan.ranges[side].start + win.at]).into();
         let figure = (measured.column.metric, measured.stat == Stat::Mean);
-        let found = measure((points, &plan.seeds), figure, budget)?;
+        let found = measure(points, &plan.seeds, figure, budget)?;
         let label = &compared.labels[win.at];
         Some(Self {
             place: if compared.labels.len() > 1 { format!(" ({label})") } else { String::new() },
@@ -179,7 +179,8 @@ pub(super) fn score(metric: &str, figures: &[f64]) -> f64 {
 }
 
 fn measure(
-    (points, seeds): (Vec<&Point>, &Seeds),
+    points: Vec<&Point>,
+    seeds: &Seeds,
     (metric, is_mean): (&'static str, bool),
     budget: &mut Budget,
 ) -> Option<Sensitivity> {

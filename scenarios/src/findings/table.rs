@@ -237,7 +237,8 @@ fn importance(column: &Column, is_service: bool) -> u8 {
 /// `cells` makes the cells of some runs of a point.
 fn baseline(
     findings: &Findings<'_>,
-    (columns, budget): (&[Column], Budget),
+    columns: &[Column],
+    budget: Budget,
     cells: impl Fn((&Point, &Aggregate)) -> Vec<Cell>,
 ) -> Option<Baseline> {
     let [point] = findings.plan.points else { return None };
@@ -402,7 +403,7 @@ impl Table {
             (!is_loss, !is_asked, (!is_limited).then(|| (importance(column, is_service), !is_tail)))
         });
         let baseline = budget
-            .and_then(|budget| baseline(findings, (&columns, budget), |of| cells(of, &columns)));
+            .and_then(|budget| baseline(findings, &columns, budget, |of| cells(of, &columns)));
         Self {
             rows: points.iter().map(|at| (*at, cells(of_point(*at), &columns))).collect(),
             baseline,

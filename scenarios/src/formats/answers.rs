@@ -161,7 +161,7 @@ fn add_all<'a>(files: &[File<'_>], inputs: &Inputs<'a>, join: &mut Join<'a>) -> 
         // Each task numbers its questions anew.
         let prefix = if has_tasks { format!("{}/", file.harness.task) } else { String::new() };
         for row in 0..file.source.len() {
-            let added = file.add_row(row, (&model, &prefix), join);
+            let added = file.add_row(row, &model, &prefix, join);
             added.map_err(|reason| at(shown, (file.source.line(row), reason)))?;
         }
     }

@@ -208,7 +208,7 @@ pub(crate) fn read(input: &Input<'_>) -> Result<Pings, Wrong> {
             call.end(&mut pings);
             call.has_header = true;
         } else if is_reply(line) {
-            add_reply(input, (at, line), &mut call, &mut pings)?;
+            add_reply(input, at, line, &mut call, &mut pings)?;
         } else if let Some(summary) = summary(line, previous) {
             if call.summary.is_some() {
                 call.end(&mut pings);
@@ -246,7 +246,8 @@ pub(crate) fn read(input: &Input<'_>) -> Result<Pings, Wrong> {
 
 fn add_reply(
     input: &Input<'_>,
-    (at, line): (usize, &str),
+    at: usize,
+    line: &str,
     call: &mut Call,
     pings: &mut Pings,
 ) -> Result<(), Wrong> {

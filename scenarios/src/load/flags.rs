@@ -100,7 +100,7 @@ pub(crate) fn apply(
         if let Some(field) = take(root, system).filter(|_| !is_of_other_side(root, system)) {
             flatten("", &field.settings, &mut written);
             let origin = written.first().map_or(field.settings.origin, |(.., value)| value.origin);
-            if let Err(error) = imply_preset(root, entry, (system, &field.settings), origin) {
+            if let Err(error) = imply_preset(root, entry, system, &field.settings, origin) {
                 errors.push(error);
                 continue;
             }
@@ -122,7 +122,8 @@ fn is_of_other_side(root: &Settings, system: &str) -> bool {
 fn imply_preset(
     root: &mut Settings,
     entry: &Entry,
-    (system, table): (&str, &Settings),
+    system: &str,
+    table: &Settings,
     origin: Origin,
 ) -> Result<(), Diagnostic> {
     if !matches!(table.value, Value::Table(_)) {

@@ -82,7 +82,7 @@ pub(crate) fn expand(root: &mut Settings, sources: &mut Sources, wrong: &mut Vec
     for (name, path) in SHORT.into_iter().chain(SHORT_IN_FILES) {
         let is_inherited = path.starts_with("protocol.") && root.get("protocol").is_none();
         if !is_inherited && let Some(field) = take(root, name) {
-            move_to(root, (name, path), field, wrong);
+            move_to(root, name, path, field, wrong);
         }
     }
     matrix(root, sources, wrong);
@@ -105,12 +105,7 @@ fn as_list(settings: Option<&mut Settings>) {
 }
 
 /// Moves a setting from its short name to its path. Of several protocols, each may have a value of its own.
-fn move_to(
-    root: &mut Settings,
-    (name, path): (&str, &str),
-    field: Field,
-    wrong: &mut Vec<Diagnostic>,
-) {
+fn move_to(root: &mut Settings, name: &str, path: &str, field: Field, wrong: &mut Vec<Diagnostic>) {
     let several = entry_mut(root, "protocol").map(items_mut).unwrap_or_default();
     if let Some(key) = path.strip_prefix("protocol.").filter(|_| !several.is_empty()) {
         for protocol in several.iter_mut().filter(|it| it.get(key).is_none()) {
@@ -146,7 +141,7 @@ fn matrix(root: &mut Settings, sources: &mut Sources, wrong: &mut Vec<Diagnostic
     }
     if let Some(mut excluded) = take(&mut matrix.settings, "exclude") {
         items_mut(&mut excluded.settings).iter_mut().for_each(by_paths);
-        move_to(root, ("exclude", "sweep.exclude"), excluded, wrong);
+        move_to(root, "exclude", "sweep.exclude", excluded, wrong);
     }
     let mut axes = leaves("", &matrix.settings);
     axes.sort_by_key(|(_, field)| sources.find(field.key).map(|(_, span)| span.start));
@@ -157,7 +152,7 @@ fn matrix(root: &mut Settings, sources: &mut Sources, wrong: &mut Vec<Diagnostic
         )
     });
     matrix.settings.value = Value::Table(axes.collect());
-    move_to(root, ("matrix", "sweep.over"), matrix, wrong);
+    move_to(root, "matrix", "sweep.over", matrix, wrong);
 }
 
 fn path_for_value(name: &str, value: &Settings) -> String {

@@ -87,7 +87,7 @@ pub(crate) fn is_packed(text: &str) -> bool {
 }
 
 /// The place of a value in a source, or of its line if the value is not written there.
-fn place(sources: &mut Sources, source: usize, (line, value): (usize, &str)) -> Origin {
+fn place(sources: &mut Sources, source: usize, line: usize, value: &str) -> Origin {
     let mut lines = sources.text(source).split_inclusive('\n');
     let start: usize = lines.by_ref().take(line.saturating_sub(1)).map(str::len).sum();
     let own = lines.next().unwrap_or_default().trim_end();
@@ -111,7 +111,7 @@ fn read(packed: &str, sources: &mut Sources) -> Result<(Reading, Vec<usize>), Ve
                 Diagnostic::new(
                     "E0100",
                     "cannot read this configuration",
-                    place(sources, numbers[file], (line, "")),
+                    place(sources, numbers[file], line, ""),
                 )
                 .label(reason),
             ]
@@ -157,13 +157,12 @@ pub(crate) fn settings(packed: &str, sources: &mut Sources) -> Result<Settings, 
 
     let mut errors = Vec::new();
     for (node, reason) in reading.errors.iter().take(20) {
-        let origin = place(sources, numbers[node.file], (node.line, &node.text));
+        let origin = place(sources, numbers[node.file], node.line, &node.text);
         errors
             .push(Diagnostic::new("E0110", "cannot use this configuration", origin).label(reason));
     }
     for (&flag, stated) in &reading.flags {
-        let origin =
-            place(sources, numbers[stated.node.file], (stated.node.line, &stated.node.text));
+        let origin = place(sources, numbers[stated.node.file], stated.node.line, &stated.node.text);
         let is_count = [COPIES, VOTERS].contains(&flag);
         let path = format!("{}.{flag}", if is_count { ServerFile::KEY } else { system });
         match &stated.value {

@@ -300,14 +300,14 @@ impl<'a> Estimator<'a> {
         let memory = large.map(|bytes| format!(" and {:.1} GB", bytes / 1e9)).unwrap_or_default();
         let each = seconds * self.jobs.min(now.planned as f64) / self.work(now);
         let cheaper = self
-            .cheaper((now.planned, each), large)
+            .cheaper(now.planned, each, large)
             .map(|it| format!("; cheaper: {it}"))
             .unwrap_or_default();
         Some(format!("estimate about {}{memory}{cheaper}", rounded(seconds)))
     }
 
     /// The command with fewer seeds, and with shorter runs if one of `each` seconds is too long or too large.
-    fn cheaper(&self, (planned, each): (u64, f64), large: Option<f64>) -> Option<String> {
+    fn cheaper(&self, planned: u64, each: f64, large: Option<f64>) -> Option<String> {
         let has = |flag: &str| self.words.iter().any(|word| word.split('=').next() == Some(flag));
         if has("--resume") || has("--shard") || self.words.first().is_some_and(|it| it == "merge") {
             return None;
@@ -360,7 +360,7 @@ mod tests {
     }
 
     /// The lines of a sweep on two threads, whose runs each take so many seconds and bytes.
-    fn lines(words: &str, planned: u64, (each, bytes): (f64, f64)) -> Vec<String> {
+    fn lines(words: &str, planned: u64, each: f64, bytes: f64) -> Vec<String> {
         let mut estimator = estimator(words);
         let line = |tick: u32| {
             let seconds = f64::from(tick) / 8.0;
@@ -467,15 +467,15 @@ mod tests {
 
     #[test]
     fn only_an_expensive_sweep_gets_an_estimate_and_only_one() {
-        assert_eq!(lines("raft", 400, (0.25, 1e6)), [""; 0]);
+        assert_eq!(lines("raft", 400, 0.25, 1e6), [""; 0]);
         assert_eq!(
-            lines("raft seeds=0..4000 nodes=5", 4_000, (0.25, 1e6)),
+            lines("raft seeds=0..4000 nodes=5", 4_000, 0.25, 1e6),
             ["estimate about 8 min; cheaper: synod raft nodes=5 --seeds 0..80"]
         );
         assert_eq!(
-            lines("raft duration=24h --seeds 0..2", 2, (32.0, 2e9)),
+            lines("raft duration=24h --seeds 0..2", 2, 32.0, 2e9),
             ["estimate about 35 s and 4.0 GB; cheaper: synod raft duration=3h --seeds 0..1"]
         );
-        assert_eq!(lines("sweep --resume results", 4_000, (0.25, 1e6)), ["estimate about 8 min"]);
+        assert_eq!(lines("sweep --resume results", 4_000, 0.25, 1e6), ["estimate about 8 min"]);
     }
 }

@@ -22,7 +22,9 @@ const FEW_REQUESTS: usize = 12;
 /// The page. `unmet` are the limits that the run has missed, and `command` or the text of its `scenario` gives it
 /// again.
 pub(crate) fn html(
-    (point, outcome, explained): (&Point, &Outcome, &Explained),
+    point: &Point,
+    outcome: &Outcome,
+    explained: &Explained,
     unmet: &[String],
     [command, scenario]: [&str; 2],
 ) -> Result<String, Error> {

@@ -160,9 +160,9 @@ impl Viewer<'_> {
                 "This is the run of Synod {ENGINE}, which differs from the stored one. {note}"
             );
             let name = format!("seed {} as Synod {ENGINE} runs it", chosen.seed);
-            return view((point, chosen.seed), most, (name, note));
+            return view(point, chosen.seed, most, name, note);
         }
-        view((point, chosen.seed), most, (name, note))
+        view(point, chosen.seed, most, name, note)
     }
 
     /// Whether another version stored this run, with other events than it has today.
@@ -178,7 +178,7 @@ impl Viewer<'_> {
 
 /// A failed run that no folder has; `None` if it is too long.
 pub(crate) fn failure(point: &Point, seed: u64, label: &str) -> Result<Option<View>, Error> {
-    view((point, seed), FEW_STEPS, (format!("failure, seed {seed} ({label})"), String::new()))
+    view(point, seed, FEW_STEPS, format!("failure, seed {seed} ({label})"), String::new())
 }
 
 /// The smaller scenario that was found for a failure, if one was.
@@ -195,14 +195,16 @@ fn smaller(folder: &Path, most: usize) -> Option<View> {
     let name =
         format!("failure, shrunk, seed {seed} ({})", crate::load::identity::identity(&point));
     let note = "This scenario is shrunk.toml in the folder of the failure.".to_owned();
-    view((&point, seed), most, (name, note)).ok().flatten()
+    view(&point, seed, most, name, note).ok().flatten()
 }
 
 /// A run as the page shows it; `None` if it is too long, or cannot be made again.
 fn view(
-    (point, seed): (&Point, u64),
+    point: &Point,
+    seed: u64,
     most: usize,
-    (name, note): (String, String),
+    name: String,
+    note: String,
 ) -> Result<Option<View>, Error> {
     // A plain run takes a fraction of the time and the memory of a trace.
     let simulation = point.simulation.as_ref();

@@ -116,10 +116,11 @@ pub(crate) fn find(
     plan: &Plan,
     folds: &mut [Aggregate],
     folder: &Folder,
-    (jobs, stopped): (usize, &AtomicBool),
+    jobs: usize,
+    stopped: &AtomicBool,
 ) -> Result<(), Error> {
     let (known, groups) = (read(folder), groups(plan));
-    let of = |group: &Vec<_>| of_group(plan, (group, folds), &known, stopped);
+    let of = |group: &Vec<_>| of_group(plan, group, folds, &known, stopped);
     let found: Vec<_> = pool(jobs)?.install(|| groups.par_iter().with_max_len(1).map(of).collect());
     let mut rows = Vec::new();
     for (group, found) in groups.iter().zip(found) {
@@ -150,7 +151,8 @@ enum Knowledge {
 /// The capacity of a group, from its runs, from the `known` rows, or from a search.
 fn of_group(
     plan: &Plan,
-    (group, folds): (&[(usize, f64)], &[Aggregate]),
+    group: &[(usize, f64)],
+    folds: &[Aggregate],
     known: &[Vec<String>],
     stopped: &AtomicBool,
 ) -> Result<Knowledge, Error> {
@@ -169,7 +171,7 @@ fn of_group(
     let seeds = plan.seeds.first(SEEDS).to_string();
     let mut row = vec![format!("p{}", group[0].0), from.to_string(), to.to_string(), seeds];
     let before = known.iter().find(|known| known.starts_with(&row)).and_then(|it| found_in(it));
-    let again = || search(plan, &plan.points[group[0].0], (from, to), stopped);
+    let again = || search(plan, &plan.points[group[0].0], from, to, stopped);
     let Some(is) = before.map_or_else(again, |it| Ok(Some(it)))? else {
         return Ok(Knowledge::Stopped);
     };
@@ -181,7 +183,8 @@ fn of_group(
 fn search(
     plan: &Plan,
     point: &Point,
-    (mut from, mut to): (f64, f64),
+    mut from: f64,
+    mut to: f64,
     stopped: &AtomicBool,
 ) -> Result<Option<Capacity>, Error> {
     let mut beyond = to;

@@ -111,7 +111,7 @@ pub(crate) fn run_in_memory_showing(
 }
 
 /// Makes the run at a place of the shard, unless the work was stopped.
-fn one(work: &Work<'_>, place: u64, (worker, probe): (usize, &Probe)) -> Option<RunResult> {
+fn one(work: &Work<'_>, place: u64, worker: usize, probe: &Probe) -> Option<RunResult> {
     if work.stopped.load(Ordering::Relaxed) {
         return None;
     }

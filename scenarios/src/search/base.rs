@@ -297,7 +297,7 @@ impl<'a> Base<'a> {
         let simulation = simulation.as_deref().unwrap_or(self.point.simulation.as_ref());
         let window = if is_short {
             document[key::FAULT.path] = json!([]);
-            self.shorten(&mut document, &mut drawn, (is_blackout, style), dice)
+            self.shorten(&mut document, &mut drawn, is_blackout, style, dice)
         } else {
             self.own_window()
         };

@@ -182,7 +182,8 @@ impl<'a> Swarm<'a> {
     /// The case after one of a series, with its outcome and its milestones.
     pub(super) fn next_of_series(
         &self,
-        (number, events): (u64, u64),
+        number: u64,
+        events: u64,
         last: &DrawnCase,
         shown: (&Outcome, &Milestones),
     ) -> Option<DrawnCase> {

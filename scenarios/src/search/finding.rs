@@ -71,7 +71,7 @@ impl Search<'_> {
         // A run of programs is too slow to be made again before it is saved.
         let known = case.point.simulation.programs().map(|_| &finding.run.outcome);
         // Without any work, shrinking only writes the case down.
-        let Some(whole) = self.shrink((case, known), 0, subject, &|_| {}, observer) else { return };
+        let Some(whole) = self.shrink(case, known, 0, subject, &|_| {}, observer) else { return };
         let mut origin = Origin::new(self.request, self.swarm.origin(case), &whole.failure);
         origin.files = observer.files(&case.point, &tally.evidence);
         let file = Path::new(&self.request.scenario.shown).file_name().unwrap_or_default();
@@ -123,7 +123,7 @@ impl Search<'_> {
             }
         };
         let (mut shrunk, known) = (None, known.filter(|_| short.is_none()));
-        self.watched(|| shrunk = self.shrink((case, known), work, subject, &save, observer));
+        self.watched(|| shrunk = self.shrink(case, known, work, subject, &save, observer));
         let Some(shrunk) = shrunk else { return };
 
         // The other seeds and the longer horizon of a test take further runs.
@@ -191,7 +191,8 @@ impl Search<'_> {
     /// `None` if the case does not fail again. It is not run again if its outcome is given.
     fn shrink(
         &self,
-        (case, outcome): (&DrawnCase, Option<&Outcome>),
+        case: &DrawnCase,
+        outcome: Option<&Outcome>,
         work: u64,
         subject: &Option<String>,
         progress: &(dyn Fn(&Shrunk) + Sync),

@@ -13,7 +13,8 @@ impl Base<'_> {
         &self,
         document: &mut Json,
         drawn: &mut Vec<String>,
-        (is_blackout, style): (bool, Style),
+        is_blackout: bool,
+        style: Style,
         dice: &mut Dice,
     ) -> [Duration; 2] {
         let (workload, timeout) = (self.point.simulation.workload(), self.timeout);

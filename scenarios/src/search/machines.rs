@@ -106,7 +106,7 @@ impl Base<'_> {
             Style::Episodes => stage.episodes(count, dice),
             _ => {
                 if !has_own_load {
-                    self.shorten(&mut document, &mut paths, (false, Style::Swarm), dice);
+                    self.shorten(&mut document, &mut paths, false, Style::Swarm, dice);
                 }
                 let events = self.learned.early_writes.load(Relaxed);
                 let stage = Stage { window: [Duration::ZERO, self.timeout], ..stage };
@@ -121,7 +121,7 @@ impl Base<'_> {
 
         let span = storm.episodes.last().expect("a storm has an episode").end;
         if !has_own_load {
-            self.draw_load(&mut document, &mut paths, (&storm.episodes, size), dice);
+            self.draw_load(&mut document, &mut paths, &storm.episodes, size, dice);
             // Each fault is short, so no timeout has doubled for long.
             document[key::LIVENESS_TIMEOUT.path] = time(self.patience * 2);
             document[key::LINGER.path] = time(simulation.setup().linger.min(self.timeout));
@@ -172,7 +172,8 @@ impl Base<'_> {
         &self,
         document: &mut Json,
         paths: &mut Vec<String>,
-        (episodes, size): (&[Stretch], u64),
+        episodes: &[Stretch],
+        size: u64,
         dice: &mut Dice,
     ) {
         let simulation = self.point.simulation.as_ref();

@@ -74,7 +74,7 @@ fn try_cases(plan: &Plan, at: usize, runs: &Aggregate, stopped: &AtomicBool) -> 
         let Some(other) = case.of(point) else { continue };
         let mut aggregate = aggregates::of_point(plan, at, &other, &[]);
         if !is_withheld(point) {
-            add_runs(&mut aggregate, (plan, seeds), &other, stopped);
+            add_runs(&mut aggregate, plan, seeds, &other, stopped);
         }
         tried.push(Tried { case, point: other, aggregate });
     }
@@ -83,7 +83,8 @@ fn try_cases(plan: &Plan, at: usize, runs: &Aggregate, stopped: &AtomicBool) -> 
 
 fn add_runs(
     aggregate: &mut Aggregate,
-    (plan, seeds): (&Plan, u64),
+    plan: &Plan,
+    seeds: u64,
     point: &Point,
     stopped: &AtomicBool,
 ) {

@@ -138,7 +138,7 @@ impl PointResult<'_> {
             self.point.derived.system?,
             crate::findings::real_system::runs(self.point, Some(self.aggregate)),
         );
-        system.doubt(&runs, (difference::Figure::Outage, Direction::Worse), millis)
+        system.doubt(&runs, difference::Figure::Outage, Direction::Worse, millis)
     }
 
     pub(crate) fn loss(&self) -> Loss {

@@ -222,7 +222,8 @@ impl System {
     pub(crate) fn doubt(
         &self,
         runs: &Runs<'_>,
-        (figure, direction): (Figure, Direction),
+        figure: Figure,
+        direction: Direction,
         value: f64,
     ) -> Option<Doubt> {
         let (mut real, mut causes, mut unknown) = (value, Vec::new(), Vec::new());

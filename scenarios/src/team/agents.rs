@@ -102,14 +102,14 @@ impl Team {
         }
 
         let thinking = if entry.problem == "work" { TAKES } else { "workload.thinking" };
-        team.fill((root, thinking), &places, |agent| &mut agent.thinking);
-        team.fill((root, "workload.tokens"), &places, |agent| &mut agent.tokens);
-        team.fill((root, "workload.price"), &places, |agent| &mut agent.price);
-        team.fill((root, "workload.call_errors"), &[], |agent| &mut agent.call_errors);
-        team.fill((root, "workload.call_hangs"), &[], |agent| &mut agent.call_hangs);
-        team.fill((root, "workload.provider"), &[], |agent| &mut agent.provider);
-        team.fill((root, "workload.truth.competence"), &[], |agent| &mut agent.competence);
-        team.fill((root, "workload.opinions"), &[], |agent| &mut agent.opinion);
+        team.fill(root, thinking, &places, |agent| &mut agent.thinking);
+        team.fill(root, "workload.tokens", &places, |agent| &mut agent.tokens);
+        team.fill(root, "workload.price", &places, |agent| &mut agent.price);
+        team.fill(root, "workload.call_errors", &[], |agent| &mut agent.call_errors);
+        team.fill(root, "workload.call_hangs", &[], |agent| &mut agent.call_hangs);
+        team.fill(root, "workload.provider", &[], |agent| &mut agent.provider);
+        team.fill(root, "workload.truth.competence", &[], |agent| &mut agent.competence);
+        team.fill(root, "workload.opinions", &[], |agent| &mut agent.opinion);
         team.fill_weights(root);
         team
     }
@@ -117,7 +117,8 @@ impl Team {
     /// Takes the values of a list that starts over if it is too short. The list of an example yields to a team file.
     fn fill<T: Clone + DeserializeOwned>(
         &mut self,
-        (root, path): (&Settings, &str),
+        root: &Settings,
+        path: &str,
         places: &[usize],
         field: fn(&mut Agent) -> &mut Option<T>,
     ) {

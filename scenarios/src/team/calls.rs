@@ -126,7 +126,7 @@ pub(super) fn gives_up(case: &TeamDraft<'_>) -> bool {
     ["decision", super::pipeline::JOB].contains(&case.entry.problem)
 }
 
-fn assume_timeout(case: &mut TeamDraft<'_>, (path, what): (&str, &str), awaited: Duration) {
+fn assume_timeout(case: &mut TeamDraft<'_>, path: &str, what: &str, awaited: Duration) {
     let timeout = (awaited * MARGIN).clamp(Duration::from_secs(1), Duration::LONGEST);
     case.assume(
         path,
@@ -155,7 +155,7 @@ fn limit_calls(case: &mut TeamDraft<'_>) {
     }
 
     if case.has("workload.call_hangs") {
-        assume_timeout(case, (key::CALL_TIMEOUT.path, "calls time out"), slowest);
+        assume_timeout(case, key::CALL_TIMEOUT.path, "calls time out", slowest);
     }
     let timeout: Option<Duration> = case.read(key::CALL_TIMEOUT.path);
     let Some(timeout) = timeout.filter(|timeout| *timeout < slowest) else { return };
@@ -228,6 +228,6 @@ pub(super) fn choose_step(case: &mut TeamDraft<'_>) {
     }
     // Only these stores have locks; the others refuse the step.
     if step == "lock" && entry.problem == "kv" {
-        assume_timeout(case, ("workload.lock_timeout", "a lock expires"), slowest_call(case.root));
+        assume_timeout(case, "workload.lock_timeout", "a lock expires", slowest_call(case.root));
     }
 }

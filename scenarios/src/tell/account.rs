@@ -56,7 +56,7 @@ impl Account {
             Verdict::Stalled => Record::unwatched(steps, violation),
             _ => Record::of(point, outcome.seed, steps, violation),
         };
-        Self::of_violation(point, outcome, violation, (steps, &record))
+        Self::of_violation(point, outcome, violation, steps, &record)
     }
 
     /// Without a violation, the last election is what there is to see.
@@ -69,7 +69,7 @@ impl Account {
 
         account.say(point, prelude::of(point, steps, &BTreeSet::new(), false).sentence);
         if let Some(elected) = last_election(steps) {
-            let chain = Chain::to((steps, &[]), elected, &altered(steps));
+            let chain = Chain::to(steps, &[], elected, &altered(steps));
             account.causes.extend(chain.messages());
             account.last_event = Some(steps[elected].event);
             account.say(
@@ -84,7 +84,8 @@ impl Account {
         point: &Point,
         outcome: &Outcome,
         violation: &ViolationEvent,
-        (steps, record): (&[Step], &Record),
+        steps: &[Step],
+        record: &Record,
     ) -> Self {
         let end_of_cited = Cited::of(steps).end();
 
@@ -108,9 +109,8 @@ impl Account {
         let is_stall = outcome.verdict == Verdict::Stalled;
         let roots = if is_stall { Vec::new() } else { roots(steps, record, violation) };
         let lies = altered(steps);
-        let chains = Vec::from_iter(
-            roots.iter().map(|root| Chain::to((steps, record.steps()), *root, &lies)),
-        );
+        let chains =
+            Vec::from_iter(roots.iter().map(|root| Chain::to(steps, record.steps(), *root, &lies)));
         let mut involved: BTreeSet<NodeId> = nodes(&violation.witness);
         for chain in &chains {
             involved.extend(chain.nodes());

@@ -60,8 +60,7 @@ impl Recorder {
         let end = self.last.max(outcome.ended.as_nanos()).max(1);
         let nodes = self.nodes.finish(point, outcome, end);
         let is_service = point.entry.about.is_service;
-        let progress =
-            self.progress.finish((point, outcome), &nodes, end, (&self.service, ordinary));
+        let progress = self.progress.finish(point, outcome, &nodes, end, &self.service, ordinary);
         let cut_off = served::lane(&self.service, &self.service.cut_off, ordinary.unwrap_or(0));
         let workload = point.simulation.workload();
         let deadline = spoken(workload.deadline.unwrap_or(workload.timeout).as_millis_f64());

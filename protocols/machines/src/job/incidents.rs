@@ -167,12 +167,12 @@ impl Job {
         let mut left = u64::from(self.keys.tolerates.max(1));
         let is_alone = lap < 2 || random.below(2) == 0;
         let times = if is_alone { left } else { 1 + random.below(left) };
-        let mut all = vec![drawn((kind, host, request), times, lap == 0, random)];
+        let mut all = vec![drawn(kind, host, request, times, lap == 0, random)];
         left -= u64::from(all[0].times.unwrap_or(1));
 
         while !is_alone && left > 0 && (all.len() as u64) < MOST_DRAWN {
             let (kind, host, count) = choices[random.below(choices.len() as u64) as usize];
-            all.push(drawn((kind, host, 1 + random.below(count + 1)), 1, false, random));
+            all.push(drawn(kind, host, 1 + random.below(count + 1), 1, false, random));
             left -= 1;
         }
         all
@@ -180,7 +180,9 @@ impl Job {
 }
 
 fn drawn(
-    (kind, host, request): (Kind, &str, u64),
+    kind: Kind,
+    host: &str,
+    request: u64,
     times: u64,
     is_worst: bool,
     random: &mut Draw,

@@ -119,7 +119,7 @@ fn refusal(
 ) -> Plan {
     arrival.ledger.failed_calls += 1;
     let body = reply::error(api, status, why).to_string();
-    arrival.refusal((status, why, &body), after.max(REFUSAL), retry_after)
+    arrival.refusal(status, why, &body, after.max(REFUSAL), retry_after)
 }
 
 fn serve(arrival: &mut Arrival<'_>, question: &Question) -> Result<Plan, String> {
@@ -172,8 +172,7 @@ fn serve(arrival: &mut Arrival<'_>, question: &Question) -> Result<Plan, String>
 
 fn say(arrival: &mut Arrival<'_>, question: &Question, agent: &Agent) -> Said {
     let random = &mut draw(Digest::of(&(arrival.seed, arrival.number, "answer")));
-    let (mut said, source) =
-        arrival.job.script.say(question, (agent, arrival.is(Kind::Lie)), random);
+    let (mut said, source) = arrival.job.script.say(question, agent, arrival.is(Kind::Lie), random);
     arrival.ledger.has_erred |= source == Source::Mistake;
     if source == Source::Unscripted && !question.follows_tool {
         arrival.ledger.unscripted.get_or_insert_with(|| quote(&question.last));

@@ -82,7 +82,8 @@ impl Script {
     pub(super) fn say(
         &self,
         question: &Question,
-        (agent, lies): (&Agent, bool),
+        agent: &Agent,
+        lies: bool,
         random: &mut Draw,
     ) -> (Said, Source) {
         let Some(rule) = self.rules.iter().find(|rule| rule.fits(question)) else {

@@ -62,7 +62,9 @@ impl Arrival<'_> {
     /// The plan for an error, with `Retry-After` if there is a time.
     pub(super) fn refusal(
         &self,
-        (status, why, body): (u16, &str, &str),
+        status: u16,
+        why: &str,
+        body: &str,
         after: Duration,
         retry_after: Option<Duration>,
     ) -> Plan {

@@ -109,7 +109,7 @@ pub(super) fn plan(mut arrival: Arrival<'_>) -> Result<Plan, String> {
     let mut plan = vec![(Duration::ZERO, Act::Tell(words))];
 
     let refuse = |arrival: &Arrival<'_>, status, why: &str, retry_after| {
-        arrival.refusal((status, why, &json!({ "error": why }).to_string()), REFUSAL, retry_after)
+        arrival.refusal(status, why, &json!({ "error": why }).to_string(), REFUSAL, retry_after)
     };
     plan.extend(match arrival.incident.map(|it| it.kind) {
         Some(Kind::Overload) => refuse(&arrival, 503, "overloaded", None),

@@ -50,7 +50,8 @@ impl Hosted {
     pub(super) fn end_job(
         &mut self,
         job: &Job,
-        (cause, text): (Cause, &str),
+        cause: Cause,
+        text: &str,
         ctx: &mut Context<'_, Self>,
     ) {
         let text = &text.replacen("panicked and exited", "had an uncaught error, and exited", 1);

@@ -141,7 +141,7 @@ impl Hosted {
 
         let system = System::current();
         if let Some(job) = system.job().filter(|_| ctx.me() == JOB && cause != Cause::Unsupported) {
-            return self.end_job(job, (cause, text), ctx);
+            return self.end_job(job, cause, text, ctx);
         }
         if system.runs_once(ctx.me()) && cause != Cause::Unsupported {
             return self.end_single_command(cause, first_line, ctx);

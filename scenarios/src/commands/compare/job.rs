@@ -95,7 +95,7 @@ impl Question {
 pub(crate) fn scenario(args: &CompareArgs) -> Result<Option<String>, Error> {
     let Some(job) = asked(args) else { return Ok(None) };
     let Question { written, lineup, coordinators, cases, .. } = Question::of(job, args)?;
-    let mut whole = study((&lineup, &coordinators, &cases), args, &written)?.plan;
+    let mut whole = study(&lineup, &coordinators, &cases, args, &written)?.plan;
 
     // It is named after the job, and not after its first cell.
     whole.scenarios[0].name.clone_from(&args.sides[0]);
@@ -116,7 +116,7 @@ pub(super) fn compare(
     for part in coordinators.chunk_by(|one, next| one.most_runs == next.most_runs) {
         let own;
         (own, rest) = rest.split_at(part.len() * Condition::all(&lineup).len());
-        parts.push((part[0].name.clone(), study((&lineup, part, own), args, &written)?));
+        parts.push((part[0].name.clone(), study(&lineup, part, own, args, &written)?));
     }
     if args.dry_run {
         let each = parts.into_iter().map(|(name, study)| Ok((name, study.estimate(jobs)?)));
@@ -175,7 +175,9 @@ pub(super) fn compare(
 
 /// A group for each coordinator under each condition, with a scenario for each of its cases.
 fn study(
-    (lineup, coordinators, cases): (&Lineup, &[Coordinator], &[Vec<ConditionCase>]),
+    lineup: &Lineup,
+    coordinators: &[Coordinator],
+    cases: &[Vec<ConditionCase>],
     args: &CompareArgs,
     written: &Written,
 ) -> Result<Study, Error> {
@@ -184,7 +186,7 @@ fn study(
         for (condition, own) in Condition::all(lineup).into_iter().zip(&mut cases) {
             let first = scenarios.len();
             for case in own {
-                scenarios.push(scenario_of(lineup, coordinator, (condition, case))?);
+                scenarios.push(scenario_of(lineup, coordinator, condition, case)?);
             }
             groups.push(Group {
                 points: (first..scenarios.len()).collect(),
@@ -206,7 +208,8 @@ fn study(
 fn scenario_of(
     lineup: &Lineup,
     coordinator: &Coordinator,
-    (condition, case): (Condition, &ConditionCase),
+    condition: Condition,
+    case: &ConditionCase,
 ) -> Result<Scenario, Error> {
     let mut edits = lineup.edits.clone();
     for (path, value) in coordinator.settings.iter().chain(&case.settings) {

@@ -63,7 +63,7 @@ pub(super) fn write(
                 return Err(Error::nothing(message, next));
             };
             let folder = folder(args, &id)?;
-            return crate::commands::report::write_file(file, (plan, folder.dir()), jobs, terminal);
+            return crate::commands::report::write_file(file, plan, folder.dir(), jobs, terminal);
         }
         let named = figure::named(file)
             .filter(|_| named.is_empty())

@@ -237,7 +237,8 @@ impl<'a> Search<'a> {
         &self,
         mut cell: FrontierCell,
         group: &GroupResult<'_>,
-        (plan, attacks): (&Plan, &[String]),
+        plan: &Plan,
+        attacks: &[String],
     ) -> Judged {
         // An attack that finds nothing to act on is like one that the protocol refuses, as long as another has an effect.
         let mut tried = Vec::from_iter(group.points.iter().filter(|result| !result.is_idle()));

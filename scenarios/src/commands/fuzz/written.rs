@@ -45,7 +45,8 @@ pub(super) fn is_tested(scenario: &Scenario) -> bool {
 
 /// Judges a scenario as `test` does, within the time of the search.
 pub(super) fn unmet(
-    (scenario, edits): (&Scenario, &Edits),
+    scenario: &Scenario,
+    edits: &Edits,
     jobs: usize,
     watch: &Watch<'_>,
     terminal: &Terminal,

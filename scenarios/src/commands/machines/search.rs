@@ -255,7 +255,7 @@ fn search_and_tell(
         failure: None,
     };
     if found.counterexample.is_some() || found.difference.is_some() {
-        tell_failure(&mut searched, scenario, found, (options, watch), early.as_deref());
+        tell_failure(&mut searched, scenario, found, options, watch, early.as_deref());
     } else {
         tell_pass(&mut searched, scenario, &found);
         searched.text.extend(of_cancelled.map(|line| format!("\n{line}")));
@@ -321,7 +321,8 @@ fn tell_failure(
     searched: &mut Searched,
     scenario: &Scenario,
     found: SearchResult,
-    (options, watch): (&Options<'_>, &Watch<'_>),
+    options: &Options<'_>,
+    watch: &Watch<'_>,
     early: Option<&Path>,
 ) {
     let seed = found.counterexample.as_ref().map_or(0, |case| case.outcome.seed);

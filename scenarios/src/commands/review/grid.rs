@@ -160,7 +160,8 @@ impl<'a> Cell<'a> {
     /// `case_of` gives the case of a point, and all cases have so many `shared` seeds.
     fn of(
         group: &'a GroupResult<'a>,
-        (request, failure): (&Request, Failure),
+        request: &Request,
+        failure: Failure,
         shared: u64,
         case_of: &dyn Fn(&PointResult<'_>) -> &'a LayoutCase,
     ) -> Option<Self> {
@@ -299,7 +300,7 @@ impl<'a> Grid<'a> {
         for ((design, range), groups) in designs.iter().zip(&plan.ranges).zip(by_layout) {
             let case_of = |result: &PointResult<'_>| &design.cases[result.number - range.start];
             let cell = |(group, failure): (_, &Failure)| {
-                Cell::of(group, (request, *failure), plan.seeds.len(), &case_of)
+                Cell::of(group, request, *failure, plan.seeds.len(), &case_of)
             };
             rows.push(Row {
                 design,

@@ -83,7 +83,7 @@ pub(super) fn write(
                 (grid.request.heading(*failure), screen::figures(cell).join(", "));
             let summary = format!("{heading}: {figures} (worst: {})", cell.case.choices());
             let name = format!("layout-{number}-{}", failure.word());
-            page.fold(&summary, |page| worst_run(page, dir, &name, (scenario, cell)))?;
+            page.fold(&summary, |page| worst_run(page, dir, &name, scenario, cell))?;
         }
     }
     let path = folder.write_page(&page.finish(), terminal)?;
@@ -108,7 +108,8 @@ fn worst_run(
     page: &mut Writer,
     dir: &Path,
     name: &str,
-    (scenario, cell): (&Scenario, &Cell<'_>),
+    scenario: &Scenario,
+    cell: &Cell<'_>,
 ) -> Result<(), Error> {
     let mut recorder = Recorder::new(cell.result.point, u64::MAX);
     if let Ok((result, _)) =

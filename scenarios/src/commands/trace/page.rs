@@ -35,7 +35,7 @@ pub(super) fn write(
     let (explained, outcome) = (run.excerpt(point)?, &run.outcome);
     let unmet = unmet_limits((scenario, *place), point, outcome);
     let text = text_of(scenario, point, *seed)?;
-    let html = run_page::html((point, outcome, &explained), &unmet, [again, &text])?;
+    let html = run_page::html(point, outcome, &explained, &unmet, [again, &text])?;
     if let Some(folder) = file.parent().filter(|it| !it.as_os_str().is_empty()) {
         std::fs::create_dir_all(folder).map_err(Error::io("create", folder))?;
     }
@@ -59,7 +59,7 @@ fn usual_file(point: &Point, seed: u64) -> PathBuf {
 }
 
 /// Draws a point for each request of a run.
-pub(super) fn requests((point, run): (&Point, &TracedRun), file: &Path) -> Result<(), Error> {
+pub(super) fn requests(point: &Point, run: &TracedRun, file: &Path) -> Result<(), Error> {
     let requests = run_page::requests(point, &run.outcome, &run.excerpt(point)?.service);
     let subject = screen::of_run(point, run.outcome.seed);
     match requests.picture(&subject, figure::frame(file))? {

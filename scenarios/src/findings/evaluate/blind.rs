@@ -60,11 +60,11 @@ pub(super) fn corrected(
                     .or_else(|| undrawn_tail(room(limit), stat, point, aggregate))
             }),
             Watched::Availability => min.and_then(|share| {
-                unseen_unavailability(share, (point, aggregate), &watch())
+                unseen_unavailability(share, point, aggregate, &watch())
                     .or_else(|| idle_fault(point, aggregate))
             }),
             Watched::Latency => max.and_then(|limit| {
-                let unsent = || unsent_requests((metric.name, limit), point, aggregate);
+                let unsent = || unsent_requests(metric.name, limit, point, aggregate);
                 watch()
                     .ends_before_a_fault()
                     .or_else(|| growing_latency(point, aggregate))
@@ -82,7 +82,7 @@ pub(super) fn corrected(
         Some(reason) => {
             ClaimResult { answer: Answer::Open, note: format!(", but {reason}"), ..found }
         }
-        None => with_later_failover(found, (metric.name, max), aggregate),
+        None => with_later_failover(found, metric.name, max, aggregate),
     }
 }
 
@@ -188,7 +188,8 @@ fn unseen_loss(room: f64, point: &Point, watch: &Watch) -> Option<String> {
 /// That the clients may overlook as much time without service as a limit of this `share` allows.
 fn unseen_unavailability(
     share: f64,
-    (point, aggregate): (&Point, &Aggregate),
+    point: &Point,
+    aggregate: &Aggregate,
     watch: &Watch,
 ) -> Option<String> {
     let allowed = (1.0 - share) * point.period_of_load().as_millis_f64();
@@ -208,7 +209,8 @@ fn unseen_unavailability(
 /// A client of a closed loop sends one request during an outage, however long that is. Had it gone on asking, so many
 /// would have waited that they could decide this statistic.
 fn unsent_requests(
-    (metric, limit): (&str, f64),
+    metric: &str,
+    limit: f64,
     point: &Point,
     aggregate: &Aggregate,
 ) -> Option<String> {
@@ -241,7 +243,8 @@ fn unsent_requests(
 /// `failover` is the first one of a run. If a later one exceeds its limit, the reader must not take it for the worst.
 fn with_later_failover(
     found: ClaimResult,
-    (metric, max): (&str, Option<f64>),
+    metric: &str,
+    max: Option<f64>,
     aggregate: &Aggregate,
 ) -> ClaimResult {
     let [first, longest] = ["failover_ms", "failover_max_ms"];

@@ -40,7 +40,7 @@ pub(super) fn corrected(
     let value = value.unwrap_or(if direction == Direction::Worse { 0.0 } else { f64::INFINITY });
 
     let runs = real_system::runs(point, Some(aggregate));
-    let Some(mut doubt) = system.doubt(&runs, (figure, direction), value) else { return found };
+    let Some(mut doubt) = system.doubt(&runs, figure, direction, value) else { return found };
     if metric.name == LOST_WRITES {
         // A time does not bound a count.
         doubt.real = None;

@@ -45,7 +45,7 @@ impl<'a> File<'a> {
         }
         let source = Source::read(input, options)?;
         let mut options = options.clone();
-        let harness = harness::recognise(&source, (shown, input), &mut options)?;
+        let harness = harness::recognise(&source, shown, input, &mut options)?;
         let mut layout = Layout::of(&source, &options, is_joined)?;
         // A harness has its own way to say that a call failed.
         if harness.name.is_empty() {
@@ -154,7 +154,8 @@ impl<'a> File<'a> {
     pub(super) fn add_row(
         &self,
         row: usize,
-        (model, prefix): (&str, &str),
+        model: &str,
+        prefix: &str,
         join: &mut Join<'_>,
     ) -> Result<(), String> {
         let Self { source, layout, .. } = self;

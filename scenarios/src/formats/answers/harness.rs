@@ -43,7 +43,8 @@ pub(super) struct Row {
 /// Recognises the file of a harness, and fills in the options that the user left open.
 pub(super) fn recognise(
     source: &Source<'_>,
-    (shown, input): (&str, &Input<'_>),
+    shown: &str,
+    input: &Input<'_>,
     options: &mut Options,
 ) -> Result<Harness, Wrong> {
     let Some((_, first)) = source.objects().first() else {

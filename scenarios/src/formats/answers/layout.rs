@@ -270,7 +270,8 @@ impl Free<'_> {
     fn answer(
         &mut self,
         truth: &mut Option<Column>,
-        (has_agent, is_scored): (bool, bool),
+        has_agent: bool,
+        is_scored: bool,
     ) -> Result<Option<Column>, Wrong> {
         let (called, candidates) = (self.called(ANSWER), self.candidates());
         let Some(first) = called.first() else { return Ok(None) };
@@ -344,7 +345,7 @@ impl Layout {
         }
         if answers.is_empty() && answer.is_none() {
             let has_agent = agent.is_some() || !free.called(AGENT).is_empty();
-            answer = free.answer(&mut truth, (has_agent, correct.is_some()))?;
+            answer = free.answer(&mut truth, has_agent, correct.is_some())?;
             // Where each question has one row, a column `judge` has the answers of one agent.
             if answer.is_none()
                 && has_agent

@@ -191,7 +191,7 @@ impl Derivation<'_> {
                 until = self.extend_load(until, busy, horizon, quiet);
                 timing.wait = wait;
             }
-            self.event_limit(workload, nodes, (until, horizon));
+            self.event_limit(workload, nodes, until, horizon);
             return Some(timing);
         }
 
@@ -247,7 +247,7 @@ impl Derivation<'_> {
             "from the last request and the time to check it",
         );
 
-        self.event_limit(workload, nodes, (until, horizon));
+        self.event_limit(workload, nodes, until, horizon);
         Some(Timing { timeout, until, wait })
     }
 
@@ -393,12 +393,7 @@ impl Derivation<'_> {
     }
 
     /// Sets a limit on events that stops a runaway protocol, but no long run.
-    fn event_limit(
-        &mut self,
-        workload: &Workload,
-        nodes: u64,
-        (until, horizon): (Duration, Duration),
-    ) {
+    fn event_limit(&mut self, workload: &Workload, nodes: u64, until: Duration, horizon: Duration) {
         let usual = Limits::default().events;
         let at_rate = workload.rate.map(|it| {
             until.min(horizon).as_nanos() / it.interval(self.client_batch()).as_nanos().max(1)

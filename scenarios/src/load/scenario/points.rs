@@ -100,8 +100,7 @@ impl Grid<'_> {
             return Combination { points, covered, wrong };
         }
         if curve::is_asked(&document) && !misplaced {
-            let points =
-                self.curve(index, (document, params)).map_err(|errors| wrong.extend(errors));
+            let points = self.curve(index, document, params).map_err(|errors| wrong.extend(errors));
             return Combination { points: points.unwrap_or_default(), covered, wrong };
         }
         let drawn_from = (self.draws > 0).then(|| (document.clone(), params.clone()));
@@ -126,7 +125,8 @@ impl Grid<'_> {
     fn curve(
         &self,
         index: usize,
-        (mut document, params): (Settings, Vec<(String, Settings)>),
+        mut document: Settings,
+        params: Vec<(String, Settings)>,
     ) -> Result<Vec<Point>, Vec<Diagnostic>> {
         if let Some(axis) = self.axes.iter().find(|axis| axis.path == curve::RATE) {
             let error = Diagnostic::new("E0301", "a curve chooses its own rates", axis.origin);

@@ -15,7 +15,9 @@ const WARNINGS: usize = 3;
 /// The screen up to what was assumed. `plan` has the sides that were run, and not read from a folder. The screen of
 /// `-v`, Markdown and the page `is_whole`: it has every column and every warning.
 pub(crate) fn screen(
-    (compared, conclusions, extra): (&Compared<'_>, &[Concluded], &Checked),
+    compared: &Compared<'_>,
+    conclusions: &[Concluded],
+    extra: &Checked,
     (plan, gate): (Option<&Plan>, &Gate<'_>),
     is_whole: bool,
 ) -> Screen {

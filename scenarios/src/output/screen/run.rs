@@ -176,7 +176,9 @@ pub(super) fn served(point: &Point, outcome: &Outcome) -> Option<String> {
 
 /// The screen of `run`; `decided` is what the nodes came to, where that has a name.
 pub(crate) fn screen(
-    (findings, summary, extra): (&Findings<'_>, &Summary, &Checked),
+    findings: &Findings<'_>,
+    summary: &Summary,
+    extra: &Checked,
     outcome: &Outcome,
     decided: Option<(&str, String)>,
 ) -> Screen {

@@ -95,7 +95,7 @@ pub(crate) fn told(
     if let Some(breach) = breach.filter(|_| outcome.verdict == Verdict::Unsafe) {
         let record = Record::of(point, outcome.seed, steps, breach);
         let explanation = Explanation::of(&record, breach);
-        let account = Account::of_violation(point, outcome, breach, (steps, &record));
+        let account = Account::of_violation(point, outcome, breach, steps, &record);
         let mut screen = opening(point, outcome, &account);
         screen.block(match with_changes {
             true => explanation::lines(point, &explanation),

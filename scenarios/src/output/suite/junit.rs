@@ -75,7 +75,7 @@ fn write_suites(
         }
         writeln!(xml, "        </properties>")?;
         for case in cases {
-            write_case(xml, (*worded, &name, seconds / cases.len() as f64), case, names_files)?;
+            write_case(xml, *worded, &name, seconds / cases.len() as f64, case, names_files)?;
         }
         writeln!(xml, "    </testsuite>")?;
     }
@@ -105,7 +105,9 @@ fn counts(cases: &[(&SuiteCase, String)]) -> String {
 /// on the same runs.
 fn write_case(
     xml: &mut String,
-    (worded, class, seconds): (Worded<'_>, &str, f64),
+    worded: Worded<'_>,
+    class: &str,
+    seconds: f64,
     (case, message): &(&SuiteCase, String),
     names_files: bool,
 ) -> fmt::Result {

@@ -175,7 +175,7 @@ impl<T: Send> Makers<'_, T> {
         for (at, (place, line)) in std::iter::from_fn(next) {
             let run = match line {
                 Some(line) => Some(self.read_back(line).map_err(|error| (at, error))?),
-                None => one(self.work, place, (thread, &self.probes[thread])),
+                None => one(self.work, place, thread, &self.probes[thread]),
             };
             if let Some(run) = run {
                 runs.push((at, (self.prepare)(run)));

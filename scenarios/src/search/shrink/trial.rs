@@ -70,7 +70,7 @@ impl Shrinker<'_> {
             let some = &some[..some.len().min(self.tries_left()).min(at_once)];
             let work: Vec<AtomicU64> = some.iter().map(|_| AtomicU64::new(SET_UP)).collect();
             let tried = |(at, candidate): (usize, &Json)| {
-                Some((at, self.fails(candidate, allow, (seeds, &work[at]))?))
+                Some((at, self.fails(candidate, allow, seeds, &work[at])?))
             };
             let found = some.par_iter().enumerate().with_max_len(1).find_map_first(tried);
 
@@ -99,7 +99,8 @@ impl Shrinker<'_> {
         &self,
         candidate: &Json,
         allow: Allow,
-        (seeds, work): (u64, &AtomicU64),
+        seeds: u64,
+        work: &AtomicU64,
     ) -> Option<FailingCase> {
         if self
             .rules

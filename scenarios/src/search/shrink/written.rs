@@ -228,13 +228,13 @@ pub(crate) fn regression(
             sim_core::audit::AUDITS.iter().all(|audit| name != audit || is_checked(audit))
         });
     }
-    text_of(point, seed, shrunk, known, (root, &seeds))
+    text_of(point, seed, shrunk, known, root, &seeds)
 }
 
 /// A case as a test of its one seed. This takes no run, so it can be saved at once.
 pub(crate) fn draft(point: &Point, seed: u64, shrunk: &Shrunk) -> Unwritten {
     let seeds = Seeds::List(vec![shrunk.after.seed]);
-    text_of(point, seed, shrunk, None, (shrunk.after.document.clone(), &seeds))
+    text_of(point, seed, shrunk, None, shrunk.after.document.clone(), &seeds)
 }
 
 /// The file of a case, given the scenario and the seeds that it runs.
@@ -243,7 +243,8 @@ fn text_of(
     seed: u64,
     shrunk: &Shrunk,
     known: Option<&str>,
-    (mut root, seeds): (Json, &Seeds),
+    mut root: Json,
+    seeds: &Seeds,
 ) -> Unwritten {
     let (failure, after) = (&shrunk.failure, &shrunk.after);
     // A test is for the program as it will be.

@@ -64,7 +64,8 @@ fn arrival(steps: &[Step], handled: &[Step], event: u64) -> u64 {
 impl<'a> Chain<'a> {
     /// The chain that leads to the step at `root`. `handled` also has a step where a node takes an input from its queue.
     pub(super) fn to(
-        (steps, handled): (&'a [Step], &[Step]),
+        steps: &'a [Step],
+        handled: &[Step],
         root: usize,
         lies: &BTreeSet<MessageKey>,
     ) -> Self {

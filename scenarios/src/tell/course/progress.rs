@@ -140,15 +140,17 @@ impl ProgressLog {
 
     pub(super) fn finish(
         self,
-        (point, outcome): (&Point, &Outcome),
+        point: &Point,
+        outcome: &Outcome,
         nodes: &NodeStates,
         end: u64,
-        (service, ordinary): (&ServiceRecord, Option<u64>),
+        service: &ServiceRecord,
+        ordinary: Option<u64>,
     ) -> Progress {
         match self.measured {
             Measured::Replicated if !self.shown.is_empty() => self.replicated(nodes, end),
-            Measured::Informed => self.reach("informed", (point, outcome), nodes, end),
-            Measured::Decided => self.reach("decided", (point, outcome), nodes, end),
+            Measured::Informed => self.reach("informed", point, outcome, nodes, end),
+            Measured::Decided => self.reach("decided", point, outcome, nodes, end),
             Measured::Delivered if !self.deliveries.is_empty() => self.delivered(end),
             Measured::Evicted => self.evicted(nodes, end),
             _ if service.is_state => flow("held", service, 0, end),
@@ -172,7 +174,8 @@ impl ProgressLog {
     fn reach(
         &self,
         name: &'static str,
-        (point, outcome): (&Point, &Outcome),
+        point: &Point,
+        outcome: &Outcome,
         nodes: &NodeStates,
         end: u64,
     ) -> Progress {

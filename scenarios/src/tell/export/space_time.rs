@@ -183,7 +183,7 @@ impl Run<'_> {
         let last =
             account.last_event.and_then(|event| steps.iter().rposition(|it| it.event == event));
         let around = last.or_else(|| used.first().and_then(|used| used.last()).copied());
-        let shown = window((steps.len(), most), around);
+        let shown = window(steps.len(), most, around);
         let lanes = self.lanes();
         let violations = outcome.breaches.iter().zip(&used).map(|(breach, used)| Violation {
             at: breach.at.as_nanos(),
@@ -203,13 +203,13 @@ impl Run<'_> {
         let kinds = kinds::kinds(&steps[shown.clone()], self.point.cluster().n, is_machine);
         let tables = || {
             let mut texts = Texts::default();
-            let told = told(steps, &shown, (&lanes, account), &mut texts);
+            let told = told(steps, &shown, &lanes, account, &mut texts);
             (told, columns(&steps[shown.clone()], &lanes, is_machine, &mut texts), texts)
         };
         // The states come from runs of their own.
         let first_used: &[usize] = used.first().map_or(&[], Vec::as_slice);
         let last_event = account.last_event;
-        let states = || self.states(&shown, (first_used, last_event), &lanes);
+        let states = || self.states(&shown, first_used, last_event, &lanes);
         let (states, ((messages, causes), columns, texts)) = rayon::join(states, tables);
         let cited = Cited::of(steps).numbers;
         let output = steps[shown.clone()].iter().enumerate();
@@ -268,7 +268,8 @@ impl Run<'_> {
     fn states(
         &self,
         shown: &Range<usize>,
-        (used, last_event): (&[usize], Option<u64>),
+        used: &[usize],
+        last_event: Option<u64>,
         lanes: &[NodeId],
     ) -> Vec<(u64, usize, Vec<Change>)> {
         // The state of a program is in its own process.
@@ -323,7 +324,8 @@ impl Run<'_> {
 fn told<'a>(
     steps: &'a [Step],
     shown: &Range<usize>,
-    (lanes, account): (&[NodeId], &Account),
+    lanes: &[NodeId],
+    account: &Account,
     texts: &mut Texts<'a>,
 ) -> (Messages, Vec<(usize, String, String)>) {
     let place = |at: usize| if shown.contains(&at) { (at - shown.start) as i64 } else { -1 };
@@ -365,7 +367,7 @@ fn affordable(states: &[NodeState]) -> u64 {
 }
 
 /// The places of so many of some steps, around one if there is a choice.
-fn window((steps, most): (usize, usize), around: Option<usize>) -> Range<usize> {
+fn window(steps: usize, most: usize, around: Option<usize>) -> Range<usize> {
     let from = around.map_or(0, |at| at.saturating_sub(most / 2)).min(steps.saturating_sub(most));
     from..steps.min(from + most)
 }
@@ -442,9 +444,9 @@ mod tests {
 
     #[test]
     fn a_run_that_is_too_long_is_cut_around_what_matters() {
-        assert_eq!(window((10, 40), Some(7)), 0..10);
-        assert_eq!(window((100, 40), None), 0..40);
-        assert_eq!(window((100, 40), Some(50)), 30..70);
-        assert_eq!(window((100, 40), Some(99)), 60..100);
+        assert_eq!(window(10, 40, Some(7)), 0..10);
+        assert_eq!(window(100, 40, None), 0..40);
+        assert_eq!(window(100, 40, Some(50)), 30..70);
+        assert_eq!(window(100, 40, Some(99)), 60..100);
     }
 }

@@ -36,7 +36,7 @@ pub(super) fn write(
     }
 
     // As in any comparison, only a folder that was asked for must take the page.
-    match page(grid, (plan, command), args) {
+    match page(grid, plan, command, args) {
         Err(error) if args.out.is_none() => {
             terminal.note(&format!("no report was written: {error}"));
             Ok(None)
@@ -45,11 +45,7 @@ pub(super) fn write(
     }
 }
 
-fn page(
-    grid: &Grid<'_>,
-    (plan, command): (&Plan, &str),
-    args: &CompareArgs,
-) -> Result<PathBuf, Error> {
+fn page(grid: &Grid<'_>, plan: &Plan, command: &str, args: &CompareArgs) -> Result<PathBuf, Error> {
     let id = Digest::of(&(results::id(plan), plan.seeds.to_string())) >> 32;
     let folder = pictures::folder(args, &format!("{id:08x}"))?;
 
