@@ -96,6 +96,8 @@ function unpack(element) {
   // The packets, timers and syncs of a machine are far more than what its programs do, and tell less.
   const hasMessages = () => !run.is_machine || $("packets").checked;
   const isTold = i => hasMessages() ? run.steps.kind[i] !== UNTOLD : [BOOT, FAULT, VIOLATION, LINE, LOSS].includes(run.steps.kind[i]);
+  // Without its quotes, “no panic” is violated reads like a pass.
+  const quoted = property => property.includes(" ") ? `“${property}”` : property;
   const stepsOf = ({ asked, ended }) => ended === null ? [asked] : [asked, ended];
   const result = ({ asked, ended }) => ended === null ? `${text(asked)}, without an answer` : text(ended);
 
@@ -503,7 +505,7 @@ function unpack(element) {
     for (const { at, property } of run.violations) {
       const x0 = x(Math.min(at, run.end));
       pen.strokeStyle = bad; pen.lineWidth = 2; line(x0, TOP - 6, x0, bottom);
-      const words = `✗ ${property} violated`, y0 = bottom - 8 - (run.answers ? ANSWERS : 0);
+      const words = `✗ ${quoted(property)} violated`, y0 = bottom - 8 - (run.answers ? ANSWERS : 0);
       write(words, x0 + 5, y0, bad) || write(words, x0 - pen.measureText(words).width - 6, y0, bad);
     }
     pen.restore();
@@ -607,9 +609,13 @@ function unpack(element) {
   function print() {
     const lines = $("lines"), until = now ?? to, last = run.output.findLastIndex(([i]) => run.at[i] <= until);
     rewrite(lines, last, () => {
-      for (const [i, words] of run.output.slice(Math.max(0, last + 1 - MOST_OUTPUT), last + 1))
+      const listed = run.output.slice(Math.max(0, last + 1 - MOST_OUTPUT), last + 1);
+      for (const [i, words] of listed)
         link(add(lines, "li", ""), `${(run.at[i] / 1e9).toFixed(3)} ${short(run.steps.lane[i])}: ${words}`, i);
       lines.scrollTop = lines.scrollHeight;
+      // Until the reader steps, the list shows what was printed around the first operation that shows the violation.
+      const first = until === to && run.main[0]?.cited && lines.children[listed.findIndex(([i]) => run.at[i] >= run.at[run.main[0].asked])];
+      if (first) lines.scrollTop = first.offsetTop - lines.firstElementChild.offsetTop - lines.clientHeight / 2;
     });
   }
 
@@ -658,7 +664,7 @@ function unpack(element) {
 
   // Says where the reader is: in a line beside the buttons, in the list, and at length.
   function describe() {
-    const [first] = run.violations, violated = place && first && chosen === run.last ? `✗ ${first.property} is violated` : "";
+    const [first] = run.violations, violated = place && first && chosen === run.last ? `✗ ${quoted(first.property)} is violated` : "";
     const what = place && (place.line ?? [violated, (isTold(chosen) || !violated) && words(chosen)].filter(Boolean).join(": "));
     $("current").textContent = place ? `${seconds(place.time)} s · ${what}` : "Step through the run, or choose an event.";
     $("current").className = violated && "bad";

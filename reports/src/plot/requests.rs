@@ -29,7 +29,7 @@ const MOST_FAULTS: usize = 200;
 pub enum Outcome {
     /// It succeeded.
     Answered,
-    /// It was refused.
+    /// It was refused, or its client has reported a failure.
     Refused,
     /// It got no answer.
     Unknown,
@@ -44,7 +44,7 @@ impl Outcome {
     const fn style(self) -> (&'static str, RGBColor, Option<Marker>) {
         match self {
             Self::Answered => ("answered", SERIES[0], None),
-            Self::Refused => ("refused", SERIES[3], Some(Marker::Square)),
+            Self::Refused => ("refused or failed", SERIES[3], Some(Marker::Square)),
             Self::Unknown => ("no answer", SERIES[1], Some(Marker::Triangle)),
             Self::Lost => ("acknowledged, then lost", ALARM, Some(Marker::Cross)),
         }
@@ -160,7 +160,11 @@ impl Requests {
         if let Some((at, property)) = self.violation.as_ref().filter(|it| panel.x.has(it.0)) {
             sheet.line(&[(x(*at), rect.top), (x(*at), rect.bottom)], ALARM, 1.5)?;
             let anchor = if x(*at) > rect.middle().0 { Anchor::End } else { Anchor::Start };
-            let words = format!("{} is violated", label::clean(property));
+            // Without its quotes, “no panic” is violated reads like a pass.
+            let words = match label::clean(property) {
+                name if name.contains(' ') => format!("“{name}” is violated"),
+                name => format!("{name} is violated"),
+            };
             sheet.text((x(*at), rect.top - 7.0), &words, SMALL, ALARM, anchor)?;
         }
         Ok(())

@@ -187,6 +187,7 @@ keys! {
 
     MECHANISM_COMPETENCE = "mechanism.competence": Ratio;
     MECHANISM_OPINION = "mechanism.opinion": String;
+    REQUIRES = "mechanism.requires": Vec<Json>;
 
     CHECKSUMS = "network.checksums": bool;
     FIFO = "network.fifo": bool;

@@ -479,13 +479,18 @@ fn sound(waived: &[Verdict], aggregate: &Aggregate) -> ClaimResult {
     let rate = aggregate.rate(Verdict::Pass);
     let found = rate_text("", rate, aggregate);
     match trouble(aggregate, waived) {
-        0 if has_idle_faults(aggregate) => ClaimResult::new(Answer::Open, IDLE.to_owned()),
+        0 if has_idle_faults(aggregate) => ClaimResult::new(Answer::Open, idle(aggregate)),
         code => ClaimResult::new(answer_of(code), found),
     }
 }
 
 /// What is said where no fault did anything.
-const IDLE: &str = "no fault of the file had an effect in any run: change `target` or `at`";
+fn idle(aggregate: &Aggregate) -> String {
+    let are_incidents = aggregate.kinds.keys().all(|kind| *kind == FaultKind::Incident);
+    let advice =
+        if are_incidents { "name a request that the job makes" } else { "change `target` or `at`" };
+    format!("no fault of the file had an effect in any run: {advice}")
+}
 
 /// Whether there are faults, none of them changed anything in any run, and nothing broke.
 fn has_idle_faults(aggregate: &Aggregate) -> bool {
@@ -507,7 +512,7 @@ fn share_of(verdict: Verdict, share: Share, aggregate: &Aggregate) -> ClaimResul
         Share::NotAll => [None; 2],
     };
     if verdict == Verdict::Pass && share == Share::All && code == 0 && has_idle_faults(aggregate) {
-        return ClaimResult::new(Answer::Open, IDLE.to_owned());
+        return ClaimResult::new(Answer::Open, idle(aggregate));
     }
     let is_open = is_minority(rate.total, aggregate);
     let answer = match share {

@@ -15,6 +15,7 @@ use crate::load::point::Point;
 use crate::tell::account::Account;
 use crate::tell::export::space_time::{MOST_STEPS, Run};
 use crate::tell::reproduce::Explained;
+use crate::tell::story::Teller;
 
 /// So few requests show no pattern, and the diagram has each of them.
 const FEW_REQUESTS: usize = 12;
@@ -39,6 +40,22 @@ pub(crate) fn html(
     let run = Run { point, outcome, trace: &explained.trace, answers };
     let document = run.with_account(&Account { sentences: Vec::new(), ..account }, MOST_STEPS);
     page.viewer(&[View { name: subject.clone(), note: String::new(), document }]);
+
+    if let Some(violation) =
+        outcome.first_violation().filter(|_| point.simulation.programs().is_some())
+    {
+        let teller = Teller {
+            nodes: point.simulation.setup().nodes,
+            names: &point.names(),
+            is_of_machines: true,
+            has_job: point.has_job(),
+            how_to_see_all: Some("synod trace --all"),
+        };
+        let story = teller.lines(&explained.trace.steps, violation.at).join("\n");
+        page.fold("The story, with the calls on files and the bytes that were read", |page| {
+            page.file(&story);
+        });
+    }
 
     let requests = requests(point, outcome, &explained.service);
     if requests.requests.len() > FEW_REQUESTS {

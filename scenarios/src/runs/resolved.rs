@@ -34,7 +34,7 @@ pub(crate) fn file(scenario: &Scenario, points: &[Point], seeds: &Seeds) -> Stri
     if let Some(known) = &scenario.known {
         root["known"] = json!(known);
     }
-    if let Some(required) = document.at("mechanism.requires") {
+    if let Some(required) = document.at(key::REQUIRES.path) {
         root[crate::load::mechanism::KEY] = json!({ "requires": plain(required) });
     }
     if let Some(expects_failure) = document.get("expect_failure") {

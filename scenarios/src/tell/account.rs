@@ -6,6 +6,7 @@ mod chain;
 mod faults;
 pub(crate) mod label;
 mod prelude;
+mod programs;
 
 use std::collections::BTreeSet;
 
@@ -17,6 +18,7 @@ use sim_core::trace::{Ends, Step, StepKind};
 
 use self::chain::{Chain, MOST_TOLD};
 pub(crate) use self::prelude::{altered, printed};
+use self::programs::Focus;
 use super::explanation::Record;
 use super::export::witness::{self, nodes};
 use super::story::Cited;
@@ -87,20 +89,23 @@ impl Account {
         steps: &[Step],
         record: &Record,
     ) -> Self {
-        let end_of_cited = Cited::of(steps).end();
+        let has_programs = point.simulation.programs().is_some();
+        let has_program_ended = has_programs && outcome.verdict == Verdict::Panicked;
+        let (end_of_cited, focus) = (Cited::of(steps).end(), Focus::of(steps, has_program_ended));
 
         // The record knows in which of the events of one instant the violation showed.
         let last = record.steps().last().map_or(0, |step| step.event);
         let end = steps.partition_point(|it| it.event <= last && it.kind != StepKind::Violation);
         let (mut account, steps) = (Self::default(), &steps[..end]);
-        account.say(point, Some(promise(point, violation)));
-        account.say(point, Some(faults::needed(point, outcome, violation)));
+        // That a program must not die needs no saying.
+        account.say(point, (!has_program_ended).then(|| promise(point, violation)));
+        account.say(point, Some(faults::needed(point, outcome, violation, focus)));
 
         // The messages of a machine are segments of streams, which tell less than what its programs did.
-        if point.simulation.programs().is_some() {
+        if has_programs {
             let steps = &steps[..end_of_cited.unwrap_or(steps.len()).min(steps.len())];
-            account.say(point, prelude::of_machines(steps));
-            account.say(point, prelude::last_printed(steps));
+            account.say(point, programs::harm_to_disks(steps, focus));
+            account.say(point, programs::last_printed(steps, focus));
             account.causes.extend(prelude::last_data(steps));
             account.last_event = steps.last().map(|step| step.event);
             return account;

@@ -47,7 +47,7 @@ impl Cited {
         self.end
     }
 
-    fn has(&self, step: &Step) -> bool {
+    pub(crate) fn has(&self, step: &Step) -> bool {
         matches!(step.line().map(|line| &line.act), Some(Act::Operation(number, ..)) if self.numbers.contains(number))
     }
 }

@@ -170,6 +170,9 @@ test("real programs show their operations, output and lost writes, and packets o
   for (const text of [/succeeds/, /returns null/, /has lost unsynced/, /starts with null/]) assert.match(texts, text);
   assert.doesNotMatch(lines + await page.textContent("#detail"), /TCP/);
   assert.equal(await page.getAttribute("#stage", "data-labels"), "0", "no arrows");
+  const story = page.locator("details", { hasText: "The story, with the calls on files" });
+  assert.equal(await story.getAttribute("open"), null, "bytes only on request");
+  assert.match(await story.textContent(), /\*c\d+ +asks store: write.*store writes to .*crash/s);
 
   await page.check("#packets");
   await drawn(page);

@@ -63,7 +63,17 @@ fn a_job_that_never_calls_the_provider_does_not_pass() {
     );
     desk_of("unused", "good", TOOL).says("test job.toml --seeds 0..3", 20, "never asked the tool");
     let late = "[[incident]]\nkind = \"hang\"\nrequest = 2";
-    desk_of("late", "good", late).says("job.toml seeds=2 --no-figures", 20, "incident 1 (hang)");
+    desk_of("late", "good", late).says(
+        "job.toml seeds=2 --no-figures",
+        20,
+        "name a request that the job makes",
+    );
+    let second = format!("{}{late}0", incident("overload", ""));
+    desk_of("second", "good", &second).says(
+        "job.toml seeds=2 --no-figures",
+        20,
+        "incident 2 (hang)",
+    );
 }
 
 #[test]
@@ -72,7 +82,12 @@ fn an_incident_is_a_fault_in_a_table_in_a_word_and_in_the_story() {
     let words = "overload at request 1 to the provider, 2 times in a row";
     let table = desk_of("as-table", "good", &incident("overload", "times = 2"));
     table.says("job.toml seeds=1 --no-figures", 0, words);
-    table.says("trace job.toml --seed 0", 0, &format!("Faults: {words}."));
+    let fragile = desk_of("in-story", "fragile", &incident("outage", ""));
+    fragile.says(
+        "trace job.toml --seed 0",
+        0,
+        "Faults before it: outage at request 1 to the provider.",
+    );
 
     let word = desk_of("as-word", "good", "");
     word.says("job.toml incident=overload times=2 seeds=1 --no-figures", 0, words);

@@ -466,8 +466,8 @@ fn the_tutorial_of_machines_holds() {
     let story = "trace cluster.synod/linearizability.toml";
     for part in [
         "The programs must keep linearizability: ",
-        "Faults before it: a crash of store",
-        "they need a sync of the directory",
+        "Faults during and between these operations: a crash of store",
+        "the directory was not synced since",
     ] {
         desk.says(story, 0, part);
     }

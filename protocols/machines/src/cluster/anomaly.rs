@@ -126,8 +126,12 @@ pub(super) fn of_lists(
             if let Some(value) = list.iter().find(|value| !seen.insert(**value))
                 && let Some(write) = writer(all, *value as u64)
             {
+                let often = match list.iter().filter(|other| *other == value).count() {
+                    2 => "twice".to_owned(),
+                    count => format!("{count} times"),
+                };
                 return Some(Anomaly::new(
-                    format!("{value} was appended twice to k{key}"),
+                    format!("{value} was appended {often} to k{key}"),
                     &[write, reader],
                 ));
             }
@@ -249,6 +253,11 @@ mod tests {
                 vec![append(10, DONE), append(20, DONE), read(&[10, 20, 20])],
                 "20 was appended twice to k0",
                 vec![1, 2],
+            ),
+            (
+                vec![append(20, DONE), read(&[20, 20, 20])],
+                "20 was appended 3 times to k0",
+                vec![0, 1],
             ),
             (
                 vec![append(10, DONE), read(&[])],

@@ -95,6 +95,9 @@ fn add_verdict(point: &Point, outcome: &Outcome, mark: &str, screen: &mut Screen
                 need.unwrap_or_default()
             )
         }
+        (Verdict::Panicked, _) if point.simulation.programs().is_some() => {
+            format!("FAIL: {reason}.")
+        }
         (verdict, _) => format!("FAIL: {name} {verdict}: {reason}."),
     };
     screen.say(mark, &said);

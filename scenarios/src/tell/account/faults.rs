@@ -1,13 +1,14 @@
 //! Which faults a violation needs. That a fault came before it proves nothing, so the run is repeated without each.
 
 use records::guard::guarded;
-use sim_core::fault::Fault;
+use sim_core::fault::{Exit, Fault};
 use sim_core::id::NodeSet;
 use sim_core::injected::{Effect, Injected};
 use sim_core::link_fault::LinkFault;
 use sim_core::outcome::{FaultEvent, Outcome, ViolationEvent};
 
 use super::label::with_plain_sets;
+use super::programs::Focus;
 use crate::base::key;
 use crate::base::numbers::{and, spoken};
 use crate::load::point::{self, Point};
@@ -45,8 +46,27 @@ fn needed_entries(point: &Point, outcome: &Outcome, property: &str) -> Option<Ve
 }
 
 /// The sentence about the faults before a violation.
-pub(super) fn needed(point: &Point, outcome: &Outcome, violation: &ViolationEvent) -> String {
-    let before = Vec::from_iter(outcome.strikes.iter().filter(|it| it.at <= violation.at));
+pub(super) fn needed(
+    point: &Point,
+    outcome: &Outcome,
+    violation: &ViolationEvent,
+    focus: Focus,
+) -> String {
+    let mut before = Vec::from_iter(outcome.strikes.iter().filter(|it| it.at <= violation.at));
+    before.retain(|it| it.injected.nodes().is_none_or(|nodes| !nodes.is_empty()));
+    if let Focus::Operations { from, to } = focus {
+        before.retain(|it| it.at <= to);
+        let mut during = before.clone();
+        during.retain(|it| it.ended.is_none_or(|end| end >= from));
+        if !during.is_empty() {
+            let later = during.split_off(during.len().min(MOST_STRIKES)).len();
+            let more = if later > 0 { format!(", and {later} more") } else { String::new() };
+            return format!(
+                "Faults during and between these operations: {}{more}.",
+                latest(point, &during)
+            );
+        }
+    }
     if before.is_empty() {
         return "No fault was injected before the violation.".to_owned();
     }
@@ -102,6 +122,9 @@ fn described(point: &Point, strike: &FaultEvent) -> String {
                 format!("{nodes:?} turning Byzantine ({})", conduct.strategy.name())
             }
             (Effect::Byzantine, _) => format!("{nodes:?} turning Byzantine"),
+            (Effect::Other, Some(fault)) if fault.exit() == Exit::Reset => {
+                format!("a reset of the connections of {nodes:?}")
+            }
             (Effect::Other, _) => format!("{name}{} on {nodes:?}", size(point, strike)),
         },
         Injected::Partition(sides) => {

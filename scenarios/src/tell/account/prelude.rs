@@ -4,14 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim_core::detail::Detail;
 use sim_core::id::NodeId;
-use sim_core::machine::{Act, DiskLoss, FileCall, Line, Segment};
+use sim_core::machine::{Act, Segment};
 use sim_core::protocol_event::ProtocolEvent;
 use sim_core::trace::{Step, StepKind};
 
-use super::label::{Label, with_plain_sets};
+use super::label::Label;
 use super::{MessageKey, key};
 use crate::base::diagnostic::clipped;
-use crate::base::lists::push_new;
 use crate::base::numbers::{and, spoken};
 use crate::load::point::Point;
 use crate::tell::export::message::{Fate, messages};
@@ -19,7 +18,7 @@ use crate::tell::export::stall;
 use crate::tell::export::witness::variant;
 
 /// Of each sort of thing, the last so many are told.
-const MOST: usize = 3;
+pub(super) const MOST: usize = 3;
 
 /// The most coverage marks that are told.
 const MOST_MARKS: usize = 2;
@@ -112,7 +111,7 @@ pub(super) fn of(
 }
 
 /// A sentence for each part. The first begins with `opening`, and the others with `next`.
-fn listed(opening: &str, next: &str, parts: &[String]) -> Option<String> {
+pub(super) fn listed(opening: &str, next: &str, parts: &[String]) -> Option<String> {
     (!parts.is_empty()).then(|| format!("{opening}, {}.", parts.join(&format!(". {next} "))))
 }
 
@@ -215,7 +214,7 @@ pub(super) fn waiting(steps: &[Step]) -> (String, Vec<MessageKey>) {
     (sentence, messages)
 }
 
-fn excerpt(line: &str) -> String {
+pub(super) fn excerpt(line: &str) -> String {
     clipped(line.trim(), LONGEST_LINE)
 }
 
@@ -227,36 +226,4 @@ pub(super) fn last_data(steps: &[Step]) -> Vec<MessageKey> {
     };
     let last = steps.iter().rev().filter(has_data).take(MOST_SEGMENTS);
     last.filter_map(|step| step.ends.map(key)).collect()
-}
-
-/// What faults have done to the disks of machines.
-pub(super) fn of_machines(steps: &[Step]) -> Option<String> {
-    let mut parts = Vec::new();
-    for step in steps {
-        let (Some(Line { act, .. }), Some(node)) = (step.line(), step.node) else { continue };
-        let is_harm = match act {
-            Act::Loses(loss) => *loss != DiskLoss::Nothing,
-            other => matches!(other, Act::File(_, FileCall::CannotSync { .. })),
-        };
-        if is_harm {
-            push_new(&mut parts, format!("{node} {}", with_plain_sets(&excerpt(&act.to_string()))));
-        }
-    }
-    let last = parts.split_off(parts.len().saturating_sub(MOST));
-    listed("On the way", "Then", &last)
-}
-
-/// The last lines of the programs that printed last.
-pub(super) fn last_printed(steps: &[Step]) -> Option<String> {
-    let (mut nodes, mut parts) = (BTreeSet::new(), Vec::new());
-    for step in steps.iter().rev() {
-        if let (Some(line), Some(node)) = (printed(step, true), step.node)
-            && parts.len() < MOST
-            && nodes.insert(node)
-        {
-            let at = spoken(step.at.as_millis_f64());
-            parts.insert(0, format!("{node} printed “{}” at {at}", excerpt(line)));
-        }
-    }
-    listed("Near the end", "Then", &parts)
 }

@@ -243,7 +243,7 @@ impl fmt::Display for DiskLoss {
             Self::Nothing => f.write_str("nothing from its disk"),
             Self::Names(paths) => write!(
                 f,
-                "unsynced creations, renames or removals of {}: they need a sync of the directory",
+                "unsynced creations, renames or removals of {}: the directory was not synced since",
                 paths.join(", ")
             ),
             Self::Writes(path, None) => write!(f, "unsynced writes to {path}"),

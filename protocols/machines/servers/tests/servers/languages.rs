@@ -54,7 +54,7 @@ fn the_manual_has_this_client_and_this_profile() {
 #[test]
 #[ignore = "long: needs Go"]
 fn the_server_of_the_tutorial_fails_until_it_is_fixed() {
-    let words = ["`linearizability` is violated", "they need a sync of the directory"];
+    let words = ["`linearizability` is violated", "the directory was not synced since"];
     fails(test_of(go(STORE)).shrink_for(Duration::MAX), &words);
 
     let rename = r#"check(os.Rename("value.new", "value"))"#;
