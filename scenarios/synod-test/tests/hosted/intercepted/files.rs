@@ -37,7 +37,7 @@ fn a_replaced_file_needs_its_own_sync_and_that_of_its_directory() {
     };
     fails(test(false, "state"), &["has lost unsynced writes to /state/epoch"]);
     for wrong in sample(1, ["other", ".", "state/epoch"]) {
-        fails(test(true, wrong), &["`epochs rise` is violated", "sync of the directory"]);
+        fails(test(true, wrong), &["`epochs rise` is violated", "the directory was not synced"]);
     }
     test(true, "state").runs(size(2, 40)).run();
 }
@@ -53,7 +53,7 @@ fn the_own_module_needs_a_sync_of_the_directory_too() {
         Ok(())
     };
     rising(fresh().nodes(1, node)).faults("crash kill").set("file_system=common").run();
-    fails(rising(unshrunk().nodes(1, node)), &["sync of the directory"]);
+    fails(rising(unshrunk().nodes(1, node)), &["the directory was not synced"]);
 }
 
 #[test]
