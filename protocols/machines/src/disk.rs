@@ -27,6 +27,7 @@ use sim_core::message::{DiskMark, Record, Stored};
 use sim_core::rng::Draw;
 use sim_core::time::Time;
 
+pub(crate) use self::contents::pages_around;
 use self::errors::Errors;
 use self::image::Image;
 pub(crate) use self::image::{Change, DIRECTORY, Inode, is_within};
@@ -104,6 +105,28 @@ pub(crate) struct Snapshot {
     link_targets: BTreeMap<Inode, PathBuf>,
 }
 
+/// The changes of a file since it was last clean.
+struct Dirty {
+    /// The place of the first in the log.
+    since: usize,
+    /// From the first byte that was written to the last.
+    written: Option<Range<u64>>,
+}
+
+impl Dirty {
+    fn add(&mut self, change: &Change) {
+        let Change::Write(_, start, bytes) = change else { return };
+        let end = start + bytes.len() as u64;
+        let earlier = self.written.take().unwrap_or(*start..end);
+        self.written = Some(earlier.start.min(*start)..earlier.end.max(end));
+    }
+
+    /// Whether a sync of these bytes leaves the file clean. Its length becomes durable with any of its bytes.
+    fn is_within(&self, synced: &Range<u64>) -> bool {
+        self.written.as_ref().is_none_or(|it| synced.start <= it.start && it.end <= synced.end)
+    }
+}
+
 pub(crate) struct Disk {
     config: Config,
     pub(crate) rules: Rules,
@@ -130,8 +153,7 @@ pub(crate) struct Disk {
     is_changed: bool,
     /// The files that have been open. Each descriptor has a share of the token.
     open: BTreeMap<Inode, Weak<()>>,
-    /// For each dirty file, the place of its first unsynced change.
-    dirty: BTreeMap<Inode, usize>,
+    dirty: BTreeMap<Inode, Dirty>,
     dirty_directories: BTreeSet<PathBuf>,
     /// The next place in the log at each of the last rounds of write-back.
     ages: VecDeque<usize>,
@@ -359,7 +381,8 @@ impl Disk {
                 self.attributes.extend(moved.map(|moved| (identity(to, DIRECTORY), moved)));
             }
             Change::Write(inode, ..) | Change::Resize(inode, _) => {
-                self.dirty.entry(*inode).or_insert(self.next_place);
+                let clean = Dirty { since: self.next_place, written: None };
+                self.dirty.entry(*inode).or_insert(clean).add(change);
                 let attributes = self.attributes.entry(*inode).or_default();
                 attributes.modified = now;
                 if let Change::Resize(_, length) = change
@@ -401,12 +424,12 @@ impl Disk {
         let is_useful = self.is_dirty(inode, path);
         self.dirty_directories.remove(path);
         if is_useful && self.draws_failure() {
-            if let Some(since) = self.dirty.remove(&inode) {
-                self.drop_pages(inode, since);
+            if let Some(dirty) = self.dirty.remove(&inode) {
+                self.drop_pages(inode, dirty.since);
             }
             return None;
         }
-        if bytes.start == 0 && bytes.end >= self.image.contents(inode).length() {
+        if self.dirty.get(&inode).is_some_and(|dirty| dirty.is_within(&bytes)) {
             self.dirty.remove(&inode);
         }
 

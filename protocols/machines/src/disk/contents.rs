@@ -20,6 +20,11 @@ pub(super) fn cut(range: Range<u64>, unit: u64) -> impl Iterator<Item = Range<u6
     numbers.map(move |number| range.start.max(number * unit)..range.end.min((number + 1) * unit))
 }
 
+/// The whole pages that have these bytes. Linux writes no less to a disk.
+pub(crate) const fn pages_around(bytes: Range<u64>) -> Range<u64> {
+    bytes.start / PAGE * PAGE..bytes.end.next_multiple_of(PAGE)
+}
+
 /// The same range, counted from `origin`.
 pub(super) const fn from(origin: u64, range: &Range<u64>) -> Range<usize> {
     (range.start - origin) as usize..(range.end - origin) as usize

@@ -91,12 +91,25 @@ impl Disk {
         *self.errors.failures.entry(inode).or_default() += 1;
 
         let (mut old, mut pages) = (self.logged(inode, since), BTreeSet::new());
-        for change in self.changes_of(inode, since..self.next_place) {
+        let mut cached = old.clone();
+        for (_, change) in self.log.iter().filter(|(place, _)| *place >= since) {
             match change {
+                // What a sync of some bytes has written stays written.
+                Change::SyncBytes(file, _, bytes) if *file == inode => {
+                    let synced = bytes.start / PAGE..bytes.end.div_ceil(PAGE);
+                    for page in pages.extract_if(synced, |_| true) {
+                        old.write(page * PAGE, &cached.read(page * PAGE, PAGE as usize));
+                    }
+                }
+                _ if change.file() != Some(inode) => {}
                 Change::Write(_, start, bytes) => {
                     pages.extend(start / PAGE..(start + bytes.len() as u64).div_ceil(PAGE));
+                    change.apply_to(&mut cached);
                 }
-                other => other.apply_to(&mut old),
+                _ => {
+                    change.apply_to(&mut cached);
+                    change.apply_to(&mut old);
+                }
             }
         }
         old.resize(self.image.contents(inode).length());

@@ -25,8 +25,8 @@ impl Disk {
         if is_clean || self.errors.failing.lasts() {
             return;
         }
-        for since in self.dirty.values_mut() {
-            *since = end.max(*since);
+        for dirty in self.dirty.values_mut() {
+            dirty.since = end.max(dirty.since);
         }
         self.append(Change::WriteBack(end));
     }

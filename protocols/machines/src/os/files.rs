@@ -26,7 +26,9 @@ use super::paths::{Entry, check_device, is_of_system};
 use super::threads::Thread;
 use super::tree::Phase;
 use crate::cluster::assertions;
-use crate::disk::{Attributes, CAPACITY, Change, DIRECTORY, Inode, identity, shown};
+use crate::disk::{
+    ALL_BYTES, Attributes, CAPACITY, Change, DIRECTORY, Inode, identity, pages_around, shown,
+};
 use crate::file::OpenFile;
 use crate::lock;
 use crate::logs::tell;
@@ -160,7 +162,9 @@ impl Thread {
             check_alignment(flags, start, most)?;
             let most = most.min(MOST_READ_BYTES);
             let bytes = match (file.entry, &file.real) {
-                _ if flags & O_ACCMODE == O_WRONLY => return Err(Errno(EBADF)),
+                _ if flags & O_ACCMODE == O_WRONLY || flags & O_PATH != 0 => {
+                    return Err(Errno(EBADF));
+                }
                 (Entry::File(_), _) => file.open.read(start, most),
                 (entry, Some(real)) => read_real(real, entry, start, most)?,
                 (_, None) => return Err(Errno(EISDIR)),
@@ -175,28 +179,60 @@ impl Thread {
     pub(super) fn write_file(&self, fd: Fd, bytes: &[u8], offset: Option<u64>) -> Result<usize> {
         self.delay_at_file();
         self.preempt()?;
-        let count = self.with_file(fd, |file, flags| {
+        let written = self.with_file(fd, |file, flags| {
             let open = file.writable(flags)?;
             if bytes.is_empty() {
-                return Ok(0);
+                return Ok(0..0);
             }
             let start =
                 if flags & O_APPEND == 0 { offset.unwrap_or(file.position) } else { open.length() };
             check_alignment(flags, start, bytes.len())?;
 
-            let count = open.write(start, bytes)?;
+            let end = start + open.write(start, bytes)? as u64;
             if offset.is_none() {
-                file.position = start + count as u64;
+                file.position = end;
             }
-            Ok(count)
+            Ok(start..end)
         })?;
 
         self.pay_for_change();
         self.may_stall();
-        if self.flags(fd)? & O_DSYNC != 0 {
-            self.sync(fd)?;
+        // This covers the write alone, and no earlier one to other pages (open(2)).
+        if self.flags(fd)? & O_DSYNC != 0 && !written.is_empty() {
+            self.sync_bytes(fd, pages_around(written.clone()))?;
         }
-        Ok(count)
+        Ok((written.end - written.start) as usize)
+    }
+
+    fn sync_bytes(&self, fd: Fd, bytes: Range<u64>) -> Result {
+        self.preempt()?;
+        let description = self.description(fd)?;
+        let file = match &description.kind {
+            _ if description.flags() & O_PATH != 0 => return Err(Errno(EBADF)),
+            Kind::File(file) => file,
+            Kind::Output(REPORTS) => return Ok(()),
+            _ => return Err(Errno(EINVAL)),
+        };
+        if lock(file).real.is_none() {
+            lock(file).open.announce_sync();
+            self.pay_for_change();
+            let mark = lock(file).open.begin_sync_of(bytes)?;
+            self.wait_until_durable(mark)?;
+            lock(file).open.end_sync();
+        }
+        Ok(())
+    }
+
+    /// Opens `/proc/self/fd/N`. A file that still has its name gets a position and flags of its own (proc_pid_fd(5)).
+    fn open_again(&self, fd: Fd, flags: i32, mode: u32) -> Result<Fd> {
+        let description = self.description(fd).map_err(|_| Errno(ENOENT))?;
+        if let Ok((path, entry)) =
+            self.with_file(fd, |file, _| Ok((file.open.path.clone(), file.entry)))
+            && self.entry(&path) == Ok(entry)
+        {
+            return self.open(At(AT_FDCWD, &self.absolute(&path)), flags, mode);
+        }
+        self.add_description(description, flags)
     }
 
     /// What `open` finds or creates.
@@ -260,8 +296,7 @@ impl Files for Thread {
             Some("/dev/null") => return self.add(Kind::Null, flags),
             Some("/dev/zero") => return self.add(Kind::Zero, flags),
             Some(path) if let Some(fd) = descriptor_at(path).filter(|_| self.is_of_program()) => {
-                return self
-                    .add_description(self.description(fd).map_err(|_| Errno(ENOENT))?, flags);
+                return self.open_again(fd, flags, mode);
             }
             Some(assertions::FILE) if self.machine().system().cluster.is_some() => {
                 return self.add(Kind::Output(REPORTS), flags);
@@ -401,21 +436,7 @@ impl Files for Thread {
     }
 
     fn sync(&self, fd: Fd) -> Result {
-        self.preempt()?;
-        let description = self.description(fd)?;
-        let file = match &description.kind {
-            Kind::File(file) => file,
-            Kind::Output(REPORTS) => return Ok(()),
-            _ => return Err(Errno(EINVAL)),
-        };
-        if lock(file).real.is_none() {
-            lock(file).open.announce_sync();
-            self.pay_for_change();
-            let mark = lock(file).open.begin_sync()?;
-            self.wait_until_durable(mark)?;
-            lock(file).open.end_sync();
-        }
-        Ok(())
+        self.sync_bytes(fd, ALL_BYTES)
     }
 
     fn sync_disk(&self) -> Result {

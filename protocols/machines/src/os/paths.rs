@@ -295,6 +295,12 @@ impl Thread {
         if self.absolute(to).starts_with(self.absolute(from)) {
             return if from == to { Ok(()) } else { Err(Errno(EINVAL)) };
         }
+        // Between two links to one file, nothing happens and both stay (rename(2)).
+        if may_replace
+            && matches!(self.entry(from)?, own @ Entry::File(_) if self.entry(to) == Ok(own))
+        {
+            return Ok(());
+        }
         match self.check_free(to) {
             Err(Errno(EEXIST)) if may_replace => self.release(to, is_directory)?,
             result => result?,

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
-use std::os::unix::fs::FileExt as _;
+use std::os::unix::fs::{FileExt as _, OpenOptionsExt as _};
 
 use sampling::size;
 use synod_test::{Test, record};
@@ -104,6 +104,48 @@ fn a_failed_sync_is_reported_once_to_each_descriptor_and_loses_its_pages() {
     test()
         .set("stale_pages=true")
         .sometimes("cached, then lost", |seen: &[Vec<u8>]| seen == [[2; SECTOR], [1; SECTOR]])
+        .run();
+}
+
+const PAGE: usize = 4096;
+
+/// Writes twos to the first page in the usual way, and threes to the second through `O_DSYNC`.
+fn write_plainly_and_synchronously(file: &File) -> io::Result<()> {
+    const O_DSYNC: i32 = 0o10_000;
+    file.write_all_at(&[2; SECTOR], 0)?;
+    let synchronous = File::options().write(true).custom_flags(O_DSYNC).open("file")?;
+    synchronous.write_all_at(&[3; SECTOR], PAGE as u64)
+}
+
+fn has_only_the_synchronous_write(seen: &[Vec<u8>]) -> bool {
+    seen.iter().all(|file| file[..SECTOR] == [1; SECTOR] && file[PAGE..] == [3; SECTOR])
+}
+
+#[test]
+fn a_synchronous_write_makes_no_other_page_durable() {
+    after(write_plainly_and_synchronously)
+        .faults("crash=n0 at=2s for=1ms")
+        .set("loses_all=true")
+        .always("only that", has_only_the_synchronous_write)
+        .sometimes("a restart", |seen: &[Vec<u8>]| !seen.is_empty())
+        .runs(4)
+        .run();
+}
+
+#[test]
+fn a_failed_sync_does_not_undo_an_earlier_synchronous_write() {
+    let work = |file: &File| {
+        write_plainly_and_synchronously(file)?;
+        std::thread::sleep(Duration::from_secs(1));
+        record(file.sync_all().is_err());
+        Ok(())
+    };
+    after(work)
+        .faults("disk-fail=n0 at=1700ms for=1s crash=n0 at=3s for=1ms")
+        .always("EIO", |seen: &[bool]| seen == [true])
+        .always("only that", has_only_the_synchronous_write)
+        .sometimes("a restart", |seen: &[Vec<u8>]| !seen.is_empty())
+        .runs(4)
         .run();
 }
 
