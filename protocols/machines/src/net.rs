@@ -17,7 +17,7 @@ use crate::System;
 use crate::hosts::{address, literal};
 use crate::machine::Machine;
 use crate::stream::Stream;
-use crate::tcp::Link;
+use crate::tcp::{Endpoint, Link};
 
 /// What names a host and a port.
 pub trait ToSocketAddrs {
@@ -108,9 +108,7 @@ impl TcpListener {
         if machine.system().node_at(address.ip(), me) != Some(me) {
             return Err(ErrorKind::AddrNotAvailable.into());
         }
-        address.set_port(
-            machine.lock().tcp.listen(address.port(), address.ip().is_loopback().then_some(me))?,
-        );
+        address.set_port(machine.lock().tcp.listen(Endpoint::of(address))?);
         Ok(Self { machine, address })
     }
 
@@ -121,7 +119,7 @@ impl TcpListener {
 
     /// Polls for the next connection.
     pub fn poll_accept(&self, cx: &mut Context<'_>) -> Poll<io::Result<(TcpStream, SocketAddr)>> {
-        let link = ready!(self.machine.lock().tcp.poll_accept(self.address.port(), cx));
+        let link = ready!(self.machine.lock().tcp.poll_accept(Endpoint::of(self.address), cx));
         let socket = Socket { machine: self.machine.clone(), link };
         Poll::Ready(Ok((TcpStream(Arc::new(socket)), address(link.peer, link.peer_port))))
     }
@@ -134,7 +132,7 @@ impl TcpListener {
 
 impl Drop for TcpListener {
     fn drop(&mut self) {
-        self.machine.lock().tcp.stop_listening(self.address.port());
+        self.machine.lock().tcp.stop_listening(Endpoint::of(self.address));
     }
 }
 

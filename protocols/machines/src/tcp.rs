@@ -20,9 +20,11 @@ mod segment;
 mod timers;
 mod sender;
 mod connection;
+mod endpoint;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, ErrorKind};
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll, Waker};
 
 use sim_core::digest::Digest;
@@ -32,6 +34,8 @@ use sim_core::time::{Duration, Time};
 
 pub(crate) use self::connection::Connection;
 use self::connection::RECEIVE_BUFFER;
+use self::endpoint::Scope;
+pub(crate) use self::endpoint::{Binding, Endpoint};
 use self::segment::{Body, Uncompared};
 pub(crate) use self::segment::{Link, SEGMENT_BYTES, Segment};
 use self::sender::Sender;
@@ -53,8 +57,6 @@ const RESET_ODDS: u64 = 4;
 
 #[derive(Default)]
 pub(crate) struct Listener {
-    /// The only node that reaches it, if it has a loopback address.
-    only: Option<NodeId>,
     /// Those that its connections begin with.
     pub(crate) options: Options,
     pub(crate) limit: usize,
@@ -72,7 +74,8 @@ pub(crate) struct Tcp {
     /// How many faults of the kind `reset` last.
     resets: u32,
     opened: u64,
-    pub(crate) listeners: BTreeMap<u16, Listener>,
+    bindings: Vec<Weak<Binding>>,
+    pub(crate) listeners: BTreeMap<Endpoint, Listener>,
     /// Closed ones stay, to recognise late duplicates.
     connections: BTreeMap<Link, Connection>,
     /// Those that may have something to send, or a timer.
@@ -92,6 +95,7 @@ impl Tcp {
             now: Time::ZERO,
             resets: 0,
             opened: 0,
+            bindings: Vec::new(),
             listeners: BTreeMap::new(),
             connections: BTreeMap::new(),
             active: BTreeSet::new(),
@@ -104,8 +108,8 @@ impl Tcp {
     pub(crate) fn detach(&mut self) -> Self {
         while let Some(mut first) = self.listeners.first_entry() {
             first.get_mut().waiting.clear();
-            let port = *first.key();
-            self.stop_listening(port);
+            let endpoint = *first.key();
+            self.stop_listening(endpoint);
         }
         for (link, connection) in self.connections.iter_mut().filter(|(_, it)| !it.is_closed) {
             connection.close(true);
@@ -115,48 +119,94 @@ impl Tcp {
     }
 
     pub(crate) fn ephemeral_port(&mut self) -> u16 {
-        self.opened += 1;
-        FIRST_EPHEMERAL + (self.opened % u64::from(u16::MAX - FIRST_EPHEMERAL)) as u16
+        const COUNT: u16 = u16::MAX - FIRST_EPHEMERAL;
+        let mut port = 0;
+        for _ in 0..COUNT {
+            self.opened += 1;
+            port = FIRST_EPHEMERAL + (self.opened % u64::from(COUNT)) as u16;
+            if !self.is_bound(Endpoint::any(port), false) {
+                break;
+            }
+        }
+        port
     }
 
-    pub(crate) fn listen(&mut self, port: u16, only: Option<NodeId>) -> io::Result<u16> {
-        let port = if port == 0 { self.ephemeral_port() } else { port };
-        if self.listeners.contains_key(&port) {
+    /// Whether another socket is in the way. Under `SO_REUSEADDR` on both, only a listener is (socket(7)).
+    pub(crate) fn is_bound(&self, endpoint: Endpoint, reuses_address: bool) -> bool {
+        let mut bindings = self.bindings.iter().filter_map(Weak::upgrade);
+        self.has_listener(endpoint)
+            || bindings
+                .any(|it| it.endpoint.overlaps(endpoint) && !(reuses_address && it.reuses_address))
+    }
+
+    /// The same for a connection, also for one that has ended a short while ago.
+    pub(crate) fn is_held(&self, endpoint: Endpoint, reuses_address: bool) -> bool {
+        self.connections.iter().any(|(link, it)| {
+            Endpoint::of_link(*link).overlaps(endpoint)
+                && it.holds_port(self.now)
+                && !(reuses_address && it.options.reuses_address)
+        })
+    }
+
+    pub(crate) fn bind(&mut self, endpoint: Endpoint, reuses_address: bool) -> Arc<Binding> {
+        assert_ne!(endpoint.port, 0, "a bound socket has a port");
+        let binding = Arc::new(Binding { endpoint, reuses_address });
+        self.bindings.retain(|other| other.strong_count() > 0);
+        self.bindings.push(Arc::downgrade(&binding));
+        binding
+    }
+
+    fn has_listener(&self, endpoint: Endpoint) -> bool {
+        self.listeners.keys().any(|other| other.overlaps(endpoint))
+    }
+
+    /// Returns its port, which is a free one if the endpoint has 0.
+    pub(crate) fn listen(&mut self, mut endpoint: Endpoint) -> io::Result<u16> {
+        if endpoint.port == 0 {
+            endpoint.port = self.ephemeral_port();
+        }
+        if self.has_listener(endpoint) {
             return Err(ErrorKind::AddrInUse.into());
         }
+        // As tokio does for its listeners. A socket of libc replaces these with its own.
+        let options = Options { reuses_address: true, ..Options::default() };
         self.listeners
-            .insert(port, Listener { only, limit: LONGEST_BACKLOG, ..Listener::default() });
-        Ok(port)
+            .insert(endpoint, Listener { options, limit: LONGEST_BACKLOG, ..Listener::default() });
+        Ok(endpoint.port)
     }
 
-    /// The port that a segment dials, if its listener is for another host alone.
+    /// That of the listener which takes a connection.
+    fn endpoint_for(&self, link: Link) -> Option<Endpoint> {
+        [Endpoint::of_link(link), Endpoint::any(link.port)]
+            .into_iter()
+            .find(|it| self.listeners.contains_key(it))
+    }
+
+    /// The port that another host dials with a segment, if it has a listener only on loopback.
     pub(crate) fn closed_to(&self, from: NodeId, segment: &Segment) -> Option<u16> {
-        let port = segment.link.peer_port;
-        (segment.is_syn() && self.listeners.get(&port)?.only? != from).then_some(port)
-    }
-
-    /// Whether a connection has this port, or has had it a short while ago.
-    pub(crate) fn is_port_held(&self, port: u16) -> bool {
-        self.connections.iter().any(|(link, it)| link.port == port && it.holds_port(self.now))
+        let link = segment.link.reversed(from);
+        let on_loopback = Endpoint { port: link.port, scope: Scope::Loopback };
+        let is_closed = segment.is_syn() && from != self.me && self.endpoint_for(link).is_none();
+        (is_closed && self.listeners.contains_key(&on_loopback)).then_some(link.port)
     }
 
     /// Returns those who wait for it.
-    pub(crate) fn stop_listening(&mut self, port: u16) -> Vec<Waker> {
-        let listener = self.listeners.remove(&port).unwrap_or_default();
+    pub(crate) fn stop_listening(&mut self, endpoint: Endpoint) -> Vec<Waker> {
+        let listener = self.listeners.remove(&endpoint).unwrap_or_default();
         for link in listener.backlog {
             self.connection(link).abort(ErrorKind::ConnectionReset);
         }
         listener.waiting
     }
 
-    pub(crate) fn poll_accept(&mut self, port: u16, cx: &Context<'_>) -> Poll<Link> {
-        let listener = self.listeners.entry(port).or_default();
+    pub(crate) fn poll_accept(&mut self, endpoint: Endpoint, cx: &Context<'_>) -> Poll<Link> {
+        let listener = self.listeners.entry(endpoint).or_default();
         listener.backlog.pop_front().map_or_else(|| wait(&mut listener.waiting, cx), Poll::Ready)
     }
 
     /// Whether a connection waits to be accepted. The next one wakes the caller either way.
-    pub(crate) fn watch_listener(&mut self, port: u16, cx: &Context<'_>) -> bool {
-        let listener = self.listeners.entry(port).or_default();
+    pub(crate) fn watch_listener(&mut self, endpoint: Endpoint, cx: &Context<'_>) -> bool {
+        let listener = self.listeners.entry(endpoint).or_default();
         let _ = wait::<()>(&mut listener.waiting, cx);
         !listener.backlog.is_empty()
     }
@@ -168,7 +218,7 @@ impl Tcp {
             peer,
             peer_port: to.port(),
             port: if port == 0 { free } else { port },
-            is_loopback: to.ip().to_canonical().is_loopback(),
+            is_loopback: Endpoint::of(to).scope != Scope::Own,
             number: self.life.wrapping_add(self.opened),
         };
         self.open(link).has_dialled = true;
@@ -231,8 +281,7 @@ impl Tcp {
         let Segment { link: theirs, mut cookie, window, body } = segment;
         let link = theirs.reversed(from);
 
-        let listener =
-            self.listeners.get_mut(&link.port).filter(|it| it.only.is_none_or(|only| only == from));
+        let listener = self.endpoint_for(link).and_then(|it| self.listeners.get_mut(&it));
         let mut answer = None;
         match (&body, listener) {
             _ if self.connections.contains_key(&link) => {}

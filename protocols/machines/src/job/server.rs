@@ -16,7 +16,7 @@ use super::{JOB, Job, PROVIDER, provider, tools};
 use crate::logs::tell;
 use crate::machine::{Machine, Output, Packet};
 use crate::runtime::{Input, Runtime};
-use crate::tcp::Link;
+use crate::tcp::{Endpoint, Link};
 
 pub(super) const HTTP_PORT: u16 = 80;
 
@@ -122,7 +122,7 @@ impl Server {
         ports.sort_unstable();
         ports.dedup();
         for port in &ports {
-            machine.lock().tcp.listen(*port, None).expect("a new process has all ports");
+            machine.lock().tcp.listen(Endpoint::any(*port)).expect("a new process has all ports");
         }
         Self { machine: machine.clone(), host, ports, peers: BTreeMap::new() }
     }
@@ -237,7 +237,9 @@ impl Runtime for Server {
         }
         let (cx, now) = (&Context::from_waker(Waker::noop()), self.machine.lock().tcp.now);
         for port in &self.ports {
-            while let Poll::Ready(link) = self.machine.lock().tcp.poll_accept(*port, cx) {
+            while let Poll::Ready(link) =
+                self.machine.lock().tcp.poll_accept(Endpoint::any(*port), cx)
+            {
                 self.peers.insert(link, Peer::default());
             }
         }

@@ -1,6 +1,7 @@
 //! One socket, on the TCP and UDP of a machine.
 
 use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 
 use sim_core::id::NodeId;
@@ -14,7 +15,7 @@ use crate::hosts;
 use crate::machine::{Machine, Output, Packet, wait, wake};
 use crate::stream::Stream;
 use crate::supervisor::Injected;
-use crate::tcp::{Link, SEGMENT_BYTES};
+use crate::tcp::{Binding, Endpoint, Link, SEGMENT_BYTES};
 use crate::udp::Datagram;
 
 /// The most bytes of a datagram over IPv4.
@@ -37,6 +38,9 @@ pub(super) struct Socket {
     /// Its port is 0 until it is bound.
     pub(super) local: SocketAddr,
     pub(super) peer: Option<SocketAddr>,
+    binding: Option<Arc<Binding>>,
+    /// What `local` was before `connect`, until a call of that has returned its result.
+    before_connect: Option<SocketAddr>,
     pub(super) options: Options,
     /// Those who have watched it before it had a port or a role.
     waiting: Vec<Waker>,
@@ -49,6 +53,8 @@ impl Socket {
             role,
             local,
             peer: None,
+            binding: None,
+            before_connect: None,
             options: Options::default(),
             waiting: Vec::new(),
         }
@@ -56,6 +62,14 @@ impl Socket {
 
     fn me(&self) -> NodeId {
         self.machine.lock().id
+    }
+
+    const fn endpoint(&self) -> Endpoint {
+        Endpoint::of(self.local)
+    }
+
+    fn is_for_ipv6_alone(&self) -> bool {
+        self.options.number([SOL_IPV6, IPV6_V6ONLY]).is_some()
     }
 
     /// The only node that can reach it.
@@ -97,6 +111,9 @@ impl Socket {
         let port = if port == 0 { state.tcp.ephemeral_port() } else { port };
         if self.role == Role::Datagrams {
             state.udp.bind(port, only).map_err(|_| self.in_use())?;
+        } else if !self.is_for_ipv6_alone() {
+            let endpoint = Endpoint { port, ..self.endpoint() };
+            self.binding = Some(state.tcp.bind(endpoint, self.options.of_tcp().reuses_address));
         }
         drop(state);
         self.local.set_port(port);
@@ -123,47 +140,46 @@ impl Socket {
 
         // So it is in a container without IPv6, for which servers are prepared.
         let may_listen = self.role == Role::Undecided && address.ip().is_unspecified();
-        if self.options.number([SOL_IPV6, IPV6_V6ONLY]).is_some() && !may_listen {
+        if self.is_for_ipv6_alone() && !may_listen {
             return Err(Errno(EADDRNOTAVAIL));
         }
 
-        let reuses = [SO_REUSEADDR, SO_REUSEPORT]
-            .iter()
-            .any(|name| self.options.number([SOL_SOCKET, *name]).is_some());
-        if self.role == Role::Undecided
-            && !reuses
-            && self.machine.lock().tcp.is_port_held(address.port())
-        {
-            crate::logs::tell(|| {
-                Act::Other(format!(
-                    "cannot bind port {} without SO_REUSEADDR: a connection has it, or is in TIME_WAIT",
-                    address.port()
-                ))
-            });
-            return Err(Errno(EADDRINUSE));
+        // A port that is shared through `SO_REUSEPORT` is refused only once both sockets listen.
+        let shares_port = self.options.number([SOL_SOCKET, SO_REUSEPORT]).is_some();
+        if self.role == Role::Undecided && !shares_port && !self.is_for_ipv6_alone() {
+            self.check_free(Endpoint::of(address))?;
         }
         self.local.set_ip(address.ip());
         self.take_port(address.port())
     }
 
+    fn check_free(&self, endpoint: Endpoint) -> Result {
+        let (state, reuses) = (self.machine.lock(), self.options.of_tcp().reuses_address);
+        let reason = if state.tcp.is_bound(endpoint, reuses) {
+            ": another socket has it"
+        } else if !state.tcp.is_held(endpoint, reuses) {
+            return Ok(());
+        } else if reuses {
+            ": a connection without SO_REUSEADDR has it, or is in TIME_WAIT"
+        } else {
+            " without SO_REUSEADDR: a connection has it, or is in TIME_WAIT"
+        };
+        drop(state);
+        crate::logs::tell(|| Act::Other(format!("cannot bind port {}{reason}", endpoint.port)));
+        Err(Errno(EADDRINUSE))
+    }
+
     pub(super) fn listen(&mut self, backlog: usize) -> Result {
         match self.role {
-            Role::Undecided | Role::Unreachable
-                if self.options.number([SOL_IPV6, IPV6_V6ONLY]).is_some() =>
-            {
+            Role::Undecided | Role::Unreachable if self.is_for_ipv6_alone() => {
                 self.role = Role::Unreachable;
                 return self.take_port(0);
             }
             Role::Undecided => {
                 self.take_port(0)?;
-                let only = self.only();
-                self.machine
-                    .lock()
-                    .tcp
-                    .listen(self.local.port(), only)
-                    .map_err(|_| self.in_use())?;
+                self.machine.lock().tcp.listen(self.endpoint()).map_err(|_| self.in_use())?;
                 self.role = Role::Listener;
-                if let Some(me) = only {
+                if let Some(me) = self.only() {
                     self.machine
                         .system()
                         .seen()
@@ -172,23 +188,43 @@ impl Socket {
                 }
             }
             Role::Listener => {}
-            Role::Stream(_) | Role::Datagrams | Role::Unreachable => return Err(Errno(EINVAL)),
+            Role::Datagrams => return Err(Errno(EOPNOTSUPP)),
+            Role::Stream(_) | Role::Unreachable => return Err(Errno(EINVAL)),
         }
-        self.machine.lock().tcp.listeners.entry(self.local.port()).or_default().limit = backlog;
+        self.machine.lock().tcp.listeners.entry(self.endpoint()).or_default().limit = backlog;
         self.apply_options();
         Ok(())
     }
 
+    /// Whether no call of `connect` has returned the result of the last one yet.
+    pub(super) const fn is_connecting(&self) -> bool {
+        self.before_connect.is_some()
+    }
+
+    /// A call of `connect` returns its result. After a failure the socket can dial again (`__inet_stream_connect` of Linux).
+    pub(super) fn end_connect(&mut self, has_succeeded: bool) {
+        if let Some((local, link)) = self.before_connect.take().zip(self.link())
+            && !has_succeeded
+        {
+            Stream(&self.machine, link).close();
+            (self.role, self.local, self.peer) = (Role::Undecided, local, None);
+        }
+    }
+
     pub(super) fn connect(&mut self, address: SocketAddr) -> Result {
+        if !matches!(self.role, Role::Undecided | Role::Datagrams) {
+            return Err(Errno(EISCONN));
+        }
+        let before = self.local;
         if self.local.ip().is_unspecified() {
             let own = if address.ip().is_loopback() { address } else { self.shown((self.me(), 0)) };
             self.local.set_ip(own.ip());
         }
         match self.role {
             Role::Undecided => {
-                let (peer, _) = self.destination(address)?;
+                let (peer, _) = self.destination(address).inspect_err(|_| self.local = before)?;
                 let link = self.machine.lock().tcp.connect(self.local.port(), peer, address);
-                self.role = Role::Stream(link);
+                (self.role, self.before_connect) = (Role::Stream(link), Some(before));
                 self.local.set_port(link.port);
                 wake(&mut self.waiting);
             }
@@ -199,7 +235,9 @@ impl Socket {
                 let peer = Some(self.destination(address).unwrap_or(nobody));
                 self.machine.lock().udp.port(self.local.port()).peer = peer;
             }
-            Role::Listener | Role::Unreachable | Role::Stream(_) => return Err(Errno(EISCONN)),
+            Role::Listener | Role::Unreachable | Role::Stream(_) => {
+                unreachable!("it has returned for these")
+            }
         }
         self.peer = Some(address);
         self.apply_options();
@@ -207,13 +245,13 @@ impl Socket {
     }
 
     pub(super) fn poll_accept(&self, cx: &Context<'_>) -> Poll<Result<Self>> {
-        if self.role == Role::Unreachable {
-            return Poll::Pending;
+        match self.role {
+            Role::Listener => {}
+            Role::Unreachable => return Poll::Pending,
+            Role::Datagrams => return Poll::Ready(Err(Errno(EOPNOTSUPP))),
+            Role::Undecided | Role::Stream(_) => return Poll::Ready(Err(Errno(EINVAL))),
         }
-        if self.role != Role::Listener {
-            return Poll::Ready(Err(Errno(EINVAL)));
-        }
-        let link = ready!(self.machine.lock().tcp.poll_accept(self.local.port(), cx));
+        let link = ready!(self.machine.lock().tcp.poll_accept(self.endpoint(), cx));
         let mut ends =
             [(self.me(), link.port), (link.peer, link.peer_port)].map(|end| self.shown(end));
         if link.is_loopback && self.local.ip().is_unspecified() {
@@ -256,7 +294,8 @@ impl Socket {
                 self.machine.lock().outputs.push(Output::Send(node, Packet::Datagram(datagram)));
                 Ok(bytes.len())
             }
-            Role::Undecided | Role::Listener | Role::Unreachable => Err(Errno(ENOTCONN)),
+            // Linux says so in place of `ENOTCONN` (send(2), under BUGS).
+            Role::Undecided | Role::Listener | Role::Unreachable => Err(Errno(EPIPE)),
         })
     }
 
@@ -285,12 +324,14 @@ impl Socket {
         let (mut state, port) = (self.machine.lock(), self.local.port());
         let when = |holds: bool, events: i32| if holds { events } else { 0 };
         match self.role {
-            Role::Listener => when(state.tcp.watch_listener(port, cx), EPOLLIN),
+            Role::Listener => when(state.tcp.watch_listener(self.endpoint(), cx), EPOLLIN),
             Role::Stream(link) => {
                 let ready = state.tcp.connection(link).watch(cx);
                 when(ready.has_bytes, EPOLLIN)
                     | when(ready.has_room, EPOLLOUT)
                     | when(ready.has_ended, EPOLLIN | EPOLLRDHUP)
+                    | when(ready.is_shut_down, EPOLLOUT)
+                    | when(ready.has_ended && ready.is_shut_down, EPOLLHUP)
                     | when(ready.is_dead, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLHUP)
                     | when(ready.has_error, EPOLLERR)
             }
@@ -301,7 +342,8 @@ impl Socket {
             }
             Role::Datagrams | Role::Undecided | Role::Unreachable => {
                 let _ = wait::<()>(&mut self.waiting, cx);
-                when(self.role == Role::Datagrams, EPOLLOUT)
+                when(self.role != Role::Unreachable, EPOLLOUT)
+                    | when(self.role == Role::Undecided, EPOLLHUP)
             }
         }
     }
@@ -325,7 +367,7 @@ impl Socket {
             Role::Listener if how == SHUT_WR => {}
             Role::Listener => {
                 self.role = Role::Undecided;
-                wake(&mut self.machine.lock().tcp.stop_listening(self.local.port()));
+                wake(&mut self.machine.lock().tcp.stop_listening(self.endpoint()));
             }
             Role::Undecided | Role::Unreachable | Role::Datagrams => return Err(Errno(ENOTCONN)),
         }
@@ -408,8 +450,8 @@ impl Socket {
         let (mut state, options) = (self.machine.lock(), self.options.of_tcp());
         match (self.role, self.local.port()) {
             (Role::Stream(link), _) => state.tcp.connection(link).options = options,
-            (Role::Listener, port) => {
-                state.tcp.listeners.entry(port).or_default().options = options;
+            (Role::Listener, _) => {
+                state.tcp.listeners.entry(self.endpoint()).or_default().options = options;
             }
             (Role::Datagrams, port @ 1..) => state.udp.port(port).buffer = options.receive_buffer,
             _ => {}
@@ -421,7 +463,7 @@ impl Drop for Socket {
     fn drop(&mut self) {
         match self.role {
             Role::Undecided | Role::Unreachable => {}
-            Role::Listener => _ = self.machine.lock().tcp.stop_listening(self.local.port()),
+            Role::Listener => _ = self.machine.lock().tcp.stop_listening(self.endpoint()),
             Role::Stream(link) => Stream(&self.machine, link).close(),
             Role::Datagrams => self.machine.lock().udp.close(self.local.port()),
         }

@@ -136,13 +136,24 @@ impl Sockets for Thread {
 
     fn connect(&self, fd: Fd, address: SocketAddr) -> Result {
         let description = self.description(fd)?;
-        description.socket()?.connect(address)?;
+        let is_repeated = description.socket()?.is_connecting();
+        if !is_repeated {
+            description.socket()?.connect(address)?;
+        }
         let Some(link) = description.socket()?.link() else { return Ok(()) };
 
         let result = self.poll_socket(&description, 0, SO_SNDTIMEO, |cx| {
             Stream(self.machine(), link).poll_connected(cx).map_err(Into::into)
         });
-        if result == Err(Errno(EAGAIN)) { Err(Errno(EINPROGRESS)) } else { result }
+        match result {
+            Err(Errno(EAGAIN)) => Err(Errno(if is_repeated { EALREADY } else { EINPROGRESS })),
+            // The handshake goes on after a signal (connect(2)).
+            Err(Errno(EINTR)) => result,
+            _ => {
+                description.socket()?.end_connect(result.is_ok());
+                result
+            }
+        }
     }
 
     /// It takes all bytes, unless it must not wait, or a timeout or an error comes first.
@@ -193,6 +204,10 @@ impl Sockets for Thread {
                     poll,
                 ),
             };
+        }
+        // No option that fills this queue can be set, and reading it never waits (recv(2)).
+        if flags & MSG_ERRQUEUE != 0 && matches!(description.kind, Kind::Socket(_)) {
+            return Err(Errno(EAGAIN));
         }
         if flags & MSG_WAITALL != 0
             && !peeks

@@ -25,6 +25,7 @@ pub(crate) struct Readiness {
     pub(crate) has_bytes: bool,
     pub(crate) has_room: bool,
     pub(crate) has_ended: bool,
+    pub(crate) is_shut_down: bool,
     pub(crate) has_error: bool,
     pub(crate) is_dead: bool,
 }
@@ -111,6 +112,7 @@ impl Connection {
             has_bytes: !self.readable.is_empty(),
             has_room: self.cookie.is_some() && self.room() > 0,
             has_ended: self.has_peer_ended,
+            is_shut_down: self.is_shut_down,
             has_error: self.error.is_some(),
             is_dead: self.is_dead,
         }

@@ -18,6 +18,8 @@ pub(crate) struct Options {
     pub(crate) user_timeout: Option<Duration>,
     /// `SO_LINGER` with a time of zero.
     pub(crate) resets_on_close: bool,
+    /// `SO_REUSEADDR` or `SO_REUSEPORT`.
+    pub(crate) reuses_address: bool,
 }
 
 #[derive(Clone, Copy)]

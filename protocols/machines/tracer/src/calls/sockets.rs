@@ -22,7 +22,8 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 put_netlink_address(address, length, os.process_id())?;
             }
 
-            (SYS_socket, [family, kind, ..]) => {
+            (SYS_socket, [family, kind, protocol, ..]) => {
+                check_protocol(family.int(), kind.int(), protocol.int())?;
                 return Ok(os.socket(family.int(), kind.int())? as usize);
             }
             (SYS_socketpair, [family, kind, _, ends, ..]) if family.int() == AF_UNIX => {
@@ -41,14 +42,18 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                     os.connect_name(fd, name)
                 }?;
             }
-            (SYS_bind, [_, address, ..]) => os.bind(fd, address.address()?)?,
+            (SYS_bind, [_, address, length, ..]) => {
+                os.bind(fd, whole(address.address()?, length)?)?
+            }
             (SYS_listen, [_, backlog, ..]) => os.listen(fd, backlog.0 as u32 as usize)?,
             (SYS_accept4, [_, address, length, flags, ..]) => {
                 let (accepted, peer) = os.accept(fd, flags.int())?;
                 put_end(os, accepted, [address, length], peer, true)?;
                 return Ok(accepted as usize);
             }
-            (SYS_connect, [_, address, ..]) => os.connect(fd, address.address()?)?,
+            (SYS_connect, [_, address, length, ..]) => {
+                os.connect(fd, whole(address.address()?, length)?)?
+            }
             (SYS_shutdown, [_, how, ..]) => os.shut_down(fd, how.int())?,
             (SYS_getsockname | SYS_getpeername, [_, address, length, ..]) => {
                 let name = if number == SYS_getsockname {
@@ -96,6 +101,24 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
         }
     }
     Ok(0)
+}
+
+/// The streams of IP are TCP, and its datagrams UDP. A machine has no other protocol for them, such as MPTCP (socket(2)).
+const fn check_protocol(family: c_int, kind: c_int, protocol: c_int) -> Result {
+    match (family, kind & !(SOCK_NONBLOCK | SOCK_CLOEXEC), protocol) {
+        (_, _, 0) | (_, SOCK_STREAM, IPPROTO_TCP) | (_, SOCK_DGRAM, IPPROTO_UDP) => Ok(()),
+        (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM, _) => Err(Error::Errno(EPROTONOSUPPORT)),
+        _ => Ok(()),
+    }
+}
+
+/// An address, unless the caller has given it too small a length (bind(2)). That of IPv6 may lack its scope.
+const fn whole(address: SocketAddr, length: Argument) -> Result<SocketAddr> {
+    let least = match address {
+        SocketAddr::V4(_) => size_of::<sockaddr_in>(),
+        SocketAddr::V6(_) => std::mem::offset_of!(sockaddr_in6, sin6_scope_id),
+    };
+    if length.int() < least as c_int { Err(Error::Errno(EINVAL)) } else { Ok(address) }
 }
 
 unsafe fn send(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result<usize> {

@@ -30,7 +30,9 @@ impl Thread {
             Ok(value) => value as u64,
             Err(Errno(EINTR))
                 if is_lock(number, arguments)
-                    || can_restart(number, arguments) && self.handler_restarts() =>
+                    || can_restart(number, arguments)
+                        && self.handler_restarts()
+                        && !self.has_timeout(number, arguments[0].int()) =>
             {
                 self.tracee.registers.rip -= SYSCALL.len() as u64;
                 number as u64
@@ -49,6 +51,17 @@ impl Thread {
             Err(Real) => return,
         };
         self.tracee.store();
+    }
+
+    /// Whether a call waits on a socket with a timeout. Such a call is never restarted (signal(7)).
+    fn has_timeout(&self, number: c_long, fd: c_int) -> bool {
+        let name = match number {
+            SYS_read | SYS_readv | SYS_accept | SYS_accept4 | SYS_recvfrom | SYS_recvmsg
+            | SYS_recvmmsg => SO_RCVTIMEO,
+            SYS_write | SYS_writev | SYS_connect | SYS_sendto | SYS_sendmsg => SO_SNDTIMEO,
+            _ => return false,
+        };
+        self.os.option(fd, [SOL_SOCKET, name]).is_ok_and(|time| time.iter().any(|byte| *byte != 0))
     }
 
     fn perform(&mut self, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
@@ -279,7 +292,7 @@ const fn can_restart(number: c_long, [_, _, _, timeout, ..]: [Argument; 6]) -> b
         SYS_futex => timeout.is_null(),
         SYS_read | SYS_readv | SYS_write | SYS_writev | SYS_accept | SYS_accept4 | SYS_recvfrom
         | SYS_recvmsg | SYS_recvmmsg | SYS_sendto | SYS_sendmsg | SYS_flock | SYS_fcntl
-        | SYS_wait4 | SYS_waitid | SYS_open | SYS_openat => true,
+        | SYS_wait4 | SYS_waitid | SYS_open | SYS_openat | SYS_connect => true,
         _ => false,
     }
 }
