@@ -67,17 +67,18 @@ impl Description {
         self.flags() & O_NONBLOCK == 0
     }
 
-    /// Its events, in the bits that `poll` and `epoll` share. Its next change wakes the caller.
-    pub(super) fn watch(&self, cx: &Context<'_>) -> i32 {
+    /// Its events, in the bits that `poll` and `epoll` share. The next change of the `wanted` ones wakes the caller.
+    pub(super) fn watch(&self, wanted: i32, cx: &Context<'_>) -> i32 {
         match &self.kind {
             Kind::Socket(socket) => lock(socket).watch(cx),
             Kind::Counter(counter) => lock(counter).watch(cx),
-            Kind::Pipe(end) => end.watch(cx),
+            Kind::Pipe(end) => end.watch(wanted, cx),
             Kind::Netlink(socket) => lock(socket).watch(cx),
             Kind::Signals(file) => lock(file).watch(cx),
             Kind::File(_) | Kind::Random | Kind::Null | Kind::Zero => EPOLLIN | EPOLLOUT,
             Kind::Output(_) => EPOLLOUT,
-            Kind::Epoll(_) | Kind::Real(_) => 0,
+            Kind::Epoll(epoll) => epoll.watch(cx),
+            Kind::Real(_) => 0,
         }
     }
 }
@@ -261,6 +262,8 @@ impl Descriptors for Thread {
                 self.take_enclosed(0, 0).map(|_| bytes)
             }
             Kind::File(_) => self.read_file(fd, most, None),
+            // Its count is read whole or not at all (eventfd(2), timerfd_create(2)).
+            Kind::Counter(_) if most < size_of::<u64>() => Err(Errno(EINVAL)),
             Kind::Counter(counter) => self.transfer(description.is_blocking(), None, |cx| {
                 lock(counter).poll_take(cx).map(|count| Ok(count.to_ne_bytes().to_vec()))
             }),
@@ -406,12 +409,15 @@ impl Descriptors for Thread {
         let Some(interest) = interest else { return epoll.remove(fd) };
         let own = lock(&self.process.descriptors).get(fd);
         let watched = own.map_or_else(|| self.description(fd), Ok)?;
-        match watched.kind {
-            Kind::File(_) | Kind::Null => Err(Errno(EPERM)),
-            Kind::Epoll(_) => {
-                Err(Refused("but one `epoll` within another is not simulated".to_owned()))
+        // The errors are those of epoll_ctl(2).
+        match (&watched.kind, operation) {
+            (Kind::File(_) | Kind::Null | Kind::Zero, _) => Err(Errno(EPERM)),
+            (Kind::Epoll(inner), _) if std::ptr::eq(inner, epoll) => Err(Errno(EINVAL)),
+            (Kind::Epoll(inner), EPOLL_CTL_ADD) if inner.reaches(epoll) => Err(Errno(ELOOP)),
+            (_, EPOLL_CTL_ADD | EPOLL_CTL_MOD) => {
+                epoll.set(fd, &watched, interest, operation == EPOLL_CTL_ADD)
             }
-            _ => epoll.set(fd, &watched, interest, operation == EPOLL_CTL_ADD),
+            _ => Err(Errno(EINVAL)),
         }
     }
 
@@ -422,6 +428,9 @@ impl Descriptors for Thread {
         timeout: Option<Duration>,
     ) -> Result<Vec<epoll_event>> {
         let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
+        if most == 0 {
+            return Err(Errno(EINVAL));
+        }
         self.count_call();
         let result = self.block_until_signal(timeout, |cx| {
             // A worker of tokio answers a panic with an abort.
@@ -442,7 +451,10 @@ impl Descriptors for Thread {
                 entry.revents = match self.description(entry.fd) {
                     _ if entry.fd < 0 => 0,
                     Err(Errno(EBADF)) => POLLNVAL,
-                    found => found?.watch(cx) as i16 & (entry.events | POLLERR | POLLHUP),
+                    found => {
+                        found?.watch(entry.events.into(), cx) as i16
+                            & (entry.events | POLLERR | POLLHUP)
+                    }
                 };
             }
             match all.iter().filter(|entry| entry.revents != 0).count() {

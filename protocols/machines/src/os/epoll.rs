@@ -5,10 +5,12 @@ use std::sync::{Arc, Mutex, Weak};
 use std::task::{Context, Poll, Wake, Waker};
 
 use synod_tracer::Error::Errno;
-use synod_tracer::libc::{EEXIST, ENOENT, EPOLLERR, EPOLLET, EPOLLHUP, EPOLLONESHOT, epoll_event};
+use synod_tracer::libc::{
+    EEXIST, ENOENT, EPOLLERR, EPOLLET, EPOLLHUP, EPOLLIN, EPOLLONESHOT, epoll_event,
+};
 use synod_tracer::{Fd, Result};
 
-use super::descriptors::Description;
+use super::descriptors::{Description, Kind};
 use crate::lock;
 use crate::machine::{wait, wake};
 
@@ -25,6 +27,17 @@ struct Interest {
     edge: Waker,
     /// False after the one event of `EPOLLONESHOT`.
     is_armed: bool,
+}
+
+impl Interest {
+    /// The events that are to be reported now.
+    fn events(&self) -> i32 {
+        let Some(description) = self.description.upgrade().filter(|_| self.is_armed) else {
+            return 0;
+        };
+        let wanted = self.wanted.events as i32 | EPOLLERR | EPOLLHUP;
+        description.watch(wanted, &Context::from_waker(&self.edge)) & wanted
+    }
 }
 
 /// The descriptors that may have events, and the threads that wait for some.
@@ -83,17 +96,30 @@ impl Epoll {
         lock(&self.interests).remove(&fd).map(drop).ok_or(Errno(ENOENT))
     }
 
+    /// Whether it watches another, also through further ones.
+    pub(super) fn reaches(&self, other: &Self) -> bool {
+        let interests = lock(&self.interests);
+        interests.values().filter_map(|interest| interest.description.upgrade()).any(|watched| {
+            matches!(&watched.kind, Kind::Epoll(inner) if std::ptr::eq(inner, other) || inner.reaches(other))
+        })
+    }
+
+    /// It is readable while it has events (epoll(7)). Looking takes none of them.
+    pub(super) fn watch(&self, cx: &Context<'_>) -> i32 {
+        let _ = wait::<()>(&mut lock(&self.changes).waiting, cx);
+        let (changed, interests) = (lock(&self.changes).fds.clone(), lock(&self.interests));
+        let has_events =
+            changed.iter().filter_map(|fd| interests.get(fd)).any(|it| it.events() != 0);
+        if has_events { EPOLLIN } else { 0 }
+    }
+
     pub(super) fn poll(&self, most: usize, cx: &Context<'_>) -> Poll<Vec<epoll_event>> {
         let mut interests = lock(&self.interests);
         let (mut events, mut level_triggered) = (Vec::new(), Vec::new());
         while events.len() < most {
             let Some(fd) = lock(&self.changes).take_next() else { break };
-            let Some(interest) = interests.get_mut(&fd).filter(|it| it.is_armed) else { continue };
-            let Some(description) = interest.description.upgrade() else { continue };
-
-            let wanted = interest.wanted.events as i32;
-            let ready = description.watch(&Context::from_waker(&interest.edge))
-                & (wanted | EPOLLERR | EPOLLHUP);
+            let Some(interest) = interests.get_mut(&fd) else { continue };
+            let (wanted, ready) = (interest.wanted.events as i32, interest.events());
             if ready == 0 {
                 continue;
             }

@@ -53,7 +53,7 @@ impl Thread {
                 if other_side(&buffer).ever_opened > before.ever_opened {
                     return Poll::Ready(Ok(()));
                 }
-                wait(&mut buffer.waiting, cx)
+                wait(&mut buffer.waiting_for_ends, cx)
             })?;
         }
         self.add(Kind::Pipe(end), flags)

@@ -492,12 +492,34 @@ impl Files for Thread {
     }
 
     fn lock_range(&self, fd: Fd, wanted: RangeLock, waits: bool) -> Result {
-        let poll = |cx: &Context<'_>| self.poll_lock(fd, Family::Fcntl, wanted, cx);
-        // A free lock passes no turn on. Its caller may hold a mutex that all nodes share.
-        match poll(&Context::from_waker(Waker::noop())) {
-            Poll::Ready(result) => result,
-            Poll::Pending => self.transfer(waits, None, poll),
+        let (identity, mode) =
+            self.with_file(fd, |file, flags| Ok((file.identity(), flags & O_ACCMODE)))?;
+        if matches!((wanted.kind, mode), (F_WRLCK, O_RDONLY) | (F_RDLCK, O_WRONLY)) {
+            return Err(Errno(EBADF));
         }
+        // A free lock passes no turn on. Its caller may hold a mutex that all nodes share.
+        if let Poll::Ready(result) =
+            self.poll_lock(fd, Family::Fcntl, wanted, &Context::from_waker(Waker::noop()))
+        {
+            return result;
+        }
+
+        // Linux looks for no deadlock among the locks of open files.
+        let can_deadlock = waits && wanted.process.is_some();
+        let result = self.transfer(waits, None, |cx| {
+            let result = self.poll_lock(fd, Family::Fcntl, wanted, cx);
+            if result.is_pending() && can_deadlock {
+                if self.would_deadlock(identity, wanted) {
+                    return Poll::Ready(Err(Errno(EDEADLK)));
+                }
+                self.process.life().awaited_lock = Some((identity, wanted));
+            }
+            result
+        });
+        if can_deadlock {
+            self.process.life().awaited_lock = None;
+        }
+        result
     }
 
     fn conflicting_lock(&self, fd: Fd, wanted: RangeLock) -> Result<Option<RangeLock>> {

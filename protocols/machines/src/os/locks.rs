@@ -12,6 +12,15 @@ use super::threads::Thread;
 use crate::lock;
 use crate::machine::{wait, wake};
 
+/// Linux follows a chain of waiting processes no further (`MAX_DEADLK_ITERATIONS`).
+const LONGEST_CYCLE: usize = 10;
+
+fn excludes(held: RangeLock, wanted: RangeLock) -> bool {
+    held.start < wanted.end
+        && wanted.start < held.end
+        && [held.kind, wanted.kind].contains(&F_WRLCK)
+}
+
 #[derive(Clone, Copy)]
 pub(super) enum Family {
     Flock,
@@ -90,14 +99,43 @@ impl Thread {
             for other in &held.ranges {
                 let has_same_owner =
                     other.process == wanted.process && (is_own || other.process.is_some());
-                let overlaps = other.start < wanted.end && wanted.start < other.end;
-                if overlaps && !has_same_owner && [other.kind, wanted.kind].contains(&F_WRLCK) {
+                if excludes(*other, wanted) && !has_same_owner {
                     found = found.or(Some(*other));
                     let _ = wait::<()>(&mut held.waiting, cx);
                 }
             }
         })?;
         Ok(found)
+    }
+
+    /// Another process whose lock of `fcntl` on this file is in the way.
+    fn holder(&self, identity: u64, wanted: RangeLock) -> Option<u32> {
+        for description in &self.tree.descriptions() {
+            let Kind::File(file) = &description.kind else { continue };
+            let file = lock(file);
+            for held in &file.locks[Family::Fcntl as usize].ranges {
+                let is_of_other = held.process.is_some() && held.process != wanted.process;
+                if file.identity() == identity && is_of_other && excludes(*held, wanted) {
+                    return held.process;
+                }
+            }
+        }
+        None
+    }
+
+    /// Whether this process would wait, through others, for a lock of its own (fcntl_locking(2)).
+    pub(super) fn would_deadlock(&self, mut identity: u64, mut wanted: RangeLock) -> bool {
+        for _ in 0..=LONGEST_CYCLE {
+            let Some(holder) = self.holder(identity, wanted) else { return false };
+            if holder == self.process.id {
+                return true;
+            }
+            let Some(next) = self.tree.find(holder).and_then(|it| it.life().awaited_lock) else {
+                return false;
+            };
+            (identity, wanted) = next;
+        }
+        false
     }
 
     pub(super) fn poll_lock(

@@ -44,8 +44,18 @@ pub(super) struct Naming {
     peer: Option<Box<End>>,
     /// The connections that wait, if it listens.
     backlog: Option<VecDeque<End>>,
+    /// As in Linux, one connection more than this may wait.
+    limit: usize,
     is_of_datagrams: bool,
     waiting: Vec<Waker>,
+    /// Those who would connect to it, while its backlog is full.
+    waiting_for_room: Vec<Waker>,
+}
+
+impl Drop for Naming {
+    fn drop(&mut self) {
+        wake(&mut self.waiting_for_room);
+    }
 }
 
 impl Naming {
@@ -65,17 +75,22 @@ impl Naming {
         Some(if self.backlog.as_ref()?.is_empty() { 0 } else { EPOLLIN })
     }
 
-    pub(super) fn listen(&mut self) -> Result {
+    pub(super) fn listen(&mut self, limit: usize) -> Result {
         if self.names[0].is_empty() || !self.is_unconnected() {
             return Err(Errno(EINVAL));
         }
         self.backlog.get_or_insert_default();
+        self.limit = limit;
+        wake(&mut self.waiting_for_room);
         Ok(())
     }
 
     pub(super) fn poll_accept(&mut self, cx: &Context<'_>) -> Poll<Result<End>> {
         match self.backlog.as_mut().ok_or(Errno(EINVAL))?.pop_front() {
-            Some(end) => Poll::Ready(Ok(end)),
+            Some(end) => {
+                wake(&mut self.waiting_for_room);
+                Poll::Ready(Ok(end))
+            }
             None => wait(&mut self.waiting, cx),
         }
     }
@@ -103,9 +118,8 @@ impl Thread {
 
     pub(super) fn unix_socket(&self, socket_type: i32, flags: i32) -> Result<Fd> {
         let [own, peer] = End::pair(Some(socket_type));
-        let is_of_datagrams = socket_type == SOCK_DGRAM;
-        *lock(&own.naming) =
-            Naming { peer: Some(Box::new(peer)), is_of_datagrams, ..Naming::default() };
+        lock(&own.naming).peer = Some(Box::new(peer));
+        lock(&own.naming).is_of_datagrams = socket_type == SOCK_DGRAM;
         self.add(Kind::Pipe(own), O_RDWR | flags & COMMON_FLAGS)
     }
 
@@ -146,16 +160,24 @@ impl Thread {
             None => Place::Abstract(name.to_vec()),
         };
 
-        let listener = lock(&self.program().bound).get(&place).and_then(Weak::upgrade);
+        self.transfer(description.is_blocking(), None, |cx| self.poll_connect(naming, &place, cx))
+    }
+
+    fn poll_connect(
+        &self,
+        naming: &Arc<Mutex<Naming>>,
+        place: &Place,
+        cx: &Context<'_>,
+    ) -> Poll<Result> {
+        let listener = lock(&self.program().bound).get(place).and_then(Weak::upgrade);
         let listener = listener.filter(|it| !Arc::ptr_eq(it, naming)).ok_or(Errno(ECONNREFUSED))?;
         let (mut own, mut listener) = (lock(naming), lock(&listener));
         if listener.is_of_datagrams {
-            return Err(Refused(
-                "but datagrams to a named Unix socket are not simulated".to_owned(),
-            ));
+            let reason = "but datagrams to a named Unix socket are not simulated";
+            return Poll::Ready(Err(Refused(reason.to_owned())));
         }
-        if !listener.listens() {
-            return Err(Errno(ECONNREFUSED));
+        if listener.backlog.as_ref().ok_or(Errno(ECONNREFUSED))?.len() > listener.limit {
+            return wait(&mut listener.waiting_for_room, cx);
         }
 
         let peer = own.peer.take().ok_or(Errno(EISCONN))?;
@@ -165,6 +187,7 @@ impl Thread {
         lock(&peer.naming).credentials[1] = Some(self.credentials());
         listener.backlog.get_or_insert_default().push_back(*peer);
         wake(&mut listener.waiting);
-        Ok(())
+        wake(&mut own.waiting);
+        Poll::Ready(Ok(()))
     }
 }

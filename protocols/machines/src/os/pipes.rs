@@ -37,10 +37,15 @@ pub(super) struct Buffer {
     capacity: Option<usize>,
     /// Whether either end has closed it, or shut it down.
     has_ended: bool,
+    /// Whether its writer was closed with unread bytes, until the reader gets that error.
+    is_reset: bool,
     /// Only those of a named pipe are counted.
     pub(super) readers: Side,
     pub(super) writers: Side,
-    pub(super) waiting: Vec<Waker>,
+    // Each change wakes only those whom it concerns, or an edge-triggered `epoll` would report events that Linux does not.
+    waiting_for_bytes: Vec<Waker>,
+    waiting_for_room: Vec<Waker>,
+    pub(super) waiting_for_ends: Vec<Waker>,
 }
 
 impl Buffer {
@@ -50,7 +55,15 @@ impl Buffer {
 
     fn end(&mut self) {
         self.has_ended = true;
-        wake(&mut self.waiting);
+        self.wake_all();
+    }
+
+    fn wake_all(&mut self) {
+        for waiting in
+            [&mut self.waiting_for_bytes, &mut self.waiting_for_room, &mut self.waiting_for_ends]
+        {
+            wake(waiting);
+        }
     }
 
     /// Changes the sides of a named pipe that an end belongs to. It has ended only while one of them is empty.
@@ -62,7 +75,7 @@ impl Buffer {
             change(&mut self.writers);
         }
         self.has_ended = self.readers.open == 0 || self.writers.open == 0;
-        wake(&mut self.waiting);
+        self.wake_all();
     }
 }
 
@@ -122,6 +135,17 @@ impl End {
         buffer.capacity.or(lock(&self.options).number([SOL_SOCKET, SO_SNDBUF])).unwrap_or(default)
     }
 
+    fn has_room(&self, buffer: &Buffer) -> bool {
+        buffer.bytes.len() + PIPE_BUF <= self.capacity(buffer)
+    }
+
+    /// The error that `SO_ERROR` has, or 0.
+    pub(super) fn take_error(&self) -> i32 {
+        let is_reset =
+            self.incoming.as_deref().is_some_and(|it| std::mem::take(&mut lock(it).is_reset));
+        if is_reset { ECONNRESET } else { 0 }
+    }
+
     /// Returns the capacity of a pipe, after it has been set to at least `new`.
     pub(super) fn pipe_size(&self, new: Option<usize>) -> Result<usize> {
         let mut buffer =
@@ -131,7 +155,7 @@ impl End {
             Some(bytes) if bytes < buffer.bytes.len() => return Err(Errno(EBUSY)),
             Some(bytes) => {
                 buffer.capacity = Some(bytes);
-                wake(&mut buffer.waiting);
+                wake(&mut buffer.waiting_for_room);
             }
             None => {}
         }
@@ -153,12 +177,15 @@ impl End {
             return Poll::Ready(Err(Errno(EINVAL)));
         }
         let mut buffer = lock(self.incoming.as_ref().ok_or(Errno(EBADF))?);
+        if buffer.is_empty() && std::mem::take(&mut buffer.is_reset) {
+            return Poll::Ready(Err(Errno(ECONNRESET)));
+        }
         // Plain datagrams have no connection, and so no end.
         if buffer.is_empty()
             && most > 0
             && (!buffer.has_ended || self.socket_type == Some(SOCK_DGRAM))
         {
-            return wait(&mut buffer.waiting, cx);
+            return wait(&mut buffer.waiting_for_bytes, cx);
         }
 
         // A read ends with the first message that has descriptors.
@@ -170,10 +197,13 @@ impl End {
             return Poll::Ready(Ok((bytes, Vec::new())));
         }
 
+        // The writer of a pipe hears of room only if it had none.
+        if self.socket_type.is_some() || !self.has_room(&buffer) {
+            wake(&mut buffer.waiting_for_room);
+        }
         buffer.bytes.drain(..count);
         buffer.lengths.pop_front();
         buffer.taken += count;
-        wake(&mut buffer.waiting);
         let is_reached = places.is_some_and(|places| places.start < buffer.taken);
         let enclosed = buffer.enclosed.pop_front_if(|_| is_reached).unwrap_or_default().1;
         Poll::Ready(Ok((bytes, enclosed)))
@@ -203,7 +233,7 @@ impl End {
         let count = bytes.len().min(self.capacity(&buffer).saturating_sub(buffer.bytes.len()));
         let is_atomic = self.has_datagrams() || bytes.len() <= PIPE_BUF;
         if count < bytes.len() && (is_atomic || count == 0) {
-            return wait(&mut buffer.waiting, cx);
+            return wait(&mut buffer.waiting_for_room, cx);
         }
         if count > 0 && !enclosed.is_empty() {
             let start = buffer.taken + buffer.bytes.len();
@@ -211,7 +241,7 @@ impl End {
         }
         buffer.bytes.extend(&bytes[..count]);
         buffer.lengths.extend(self.has_datagrams().then_some(count));
-        wake(&mut buffer.waiting);
+        wake(&mut buffer.waiting_for_bytes);
         Poll::Ready(Ok(count))
     }
 
@@ -222,21 +252,31 @@ impl End {
         }
     }
 
-    pub(super) fn watch(&self, cx: &Context<'_>) -> i32 {
+    pub(super) fn watch(&self, wanted: i32, cx: &Context<'_>) -> i32 {
         if let Some(events) = lock(&self.naming).watch(cx) {
             return events;
         }
         let (mut events, mut has_ended) = (0, [false; 2]);
         if let Some(mut buffer) = self.incoming.as_deref().map(lock) {
-            let _ = wait::<()>(&mut buffer.waiting, cx);
+            let waiting = if wanted & EPOLLIN == 0 {
+                &mut buffer.waiting_for_ends
+            } else {
+                &mut buffer.waiting_for_bytes
+            };
+            let _ = wait::<()>(waiting, cx);
             events |= if buffer.is_empty() { 0 } else { EPOLLIN };
+            events |= if buffer.is_reset { EPOLLERR } else { 0 };
             has_ended[0] = buffer.has_ended
                 && self.fifo != Some(FifoEnd { past_writers: buffer.writers.ever_opened });
         }
         if let Some(mut buffer) = self.outgoing.as_deref().map(lock) {
-            let _ = wait::<()>(&mut buffer.waiting, cx);
-            let has_room = buffer.bytes.len() + PIPE_BUF <= self.capacity(&buffer);
-            events |= if has_room || buffer.has_ended { EPOLLOUT } else { 0 };
+            let waiting = if wanted & EPOLLOUT == 0 {
+                &mut buffer.waiting_for_ends
+            } else {
+                &mut buffer.waiting_for_room
+            };
+            let _ = wait::<()>(waiting, cx);
+            events |= if self.has_room(&buffer) || buffer.has_ended { EPOLLOUT } else { 0 };
             has_ended[1] = buffer.has_ended;
         }
 
@@ -257,7 +297,16 @@ impl Drop for End {
             Some(buffer) if self.fifo.is_some() => {
                 lock(buffer).count(self, |side| side.open -= 1);
             }
-            _ => self.shut_down(SHUT_RDWR),
+            _ => {
+                // As with TCP, the peer of a connection learns that some of its bytes were never read.
+                if let (Some(incoming), Some(outgoing)) = (&self.incoming, &self.outgoing)
+                    && self.socket_type != Some(SOCK_DGRAM)
+                {
+                    let has_unread = !lock(incoming).is_empty();
+                    lock(outgoing).is_reset = has_unread;
+                }
+                self.shut_down(SHUT_RDWR);
+            }
         }
     }
 }

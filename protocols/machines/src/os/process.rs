@@ -48,6 +48,8 @@ pub(super) struct Life {
     pub(super) adopts_orphans: bool,
     pub(super) has_executed: bool,
     pub(super) has_locks: bool,
+    /// The file on which it waits for a lock of `fcntl`, and that lock.
+    pub(super) awaited_lock: Option<(u64, synod_tracer::RangeLock)>,
     /// With one, it is a zombie.
     pub(super) ending: Option<Ending>,
 }

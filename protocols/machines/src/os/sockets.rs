@@ -113,7 +113,7 @@ impl Sockets for Thread {
     fn listen(&self, fd: Fd, backlog: usize) -> Result {
         let description = self.description(fd)?;
         match &description.kind {
-            Kind::Pipe(end) if end.socket_type.is_some() => lock(&end.naming).listen(),
+            Kind::Pipe(end) if end.socket_type.is_some() => lock(&end.naming).listen(backlog),
             _ => description.socket()?.listen(backlog),
         }
     }
@@ -169,7 +169,7 @@ impl Sockets for Thread {
                 count += std::task::ready!(match &description.kind {
                     Kind::Pipe(end) => end.poll_write(&bytes[count..], &mut enclosed, cx),
                     // The error is left for the next call.
-                    _ if count > 0 && description.watch(cx) & EPOLLERR != 0 =>
+                    _ if count > 0 && description.watch(EPOLLOUT, cx) & EPOLLERR != 0 =>
                         return Poll::Ready(Ok(())),
                     _ => description.socket()?.poll_send(&bytes[count..], to, cx),
                 })?;
@@ -273,7 +273,7 @@ impl Sockets for Thread {
         let Kind::Pipe(end) = &description.kind else { return description.socket()?.option(key) };
         match (key, end.socket_type.ok_or(Errno(ENOTSOCK))?) {
             ([SOL_SOCKET, SO_TYPE], kind) => Ok(kind.to_ne_bytes().to_vec()),
-            ([SOL_SOCKET, SO_ERROR], _) => Ok(0_i32.to_ne_bytes().to_vec()),
+            ([SOL_SOCKET, SO_ERROR], _) => Ok(end.take_error().to_ne_bytes().to_vec()),
             ([SOL_SOCKET, SO_DOMAIN], _) => Ok(AF_UNIX.to_ne_bytes().to_vec()),
             ([SOL_SOCKET, SO_PROTOCOL], _) => Ok(0_i32.to_ne_bytes().to_vec()),
             ([SOL_SOCKET, SO_ACCEPTCONN], _) => {

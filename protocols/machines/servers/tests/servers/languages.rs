@@ -90,6 +90,29 @@ fn processes_act_as_on_linux() {
     prints_as_on_linux("languages/processes.py");
 }
 
+#[test]
+#[ignore = "needs python3"]
+fn calls_at_the_edges_of_their_contracts_act_as_on_linux() {
+    prints_as_on_linux("languages/edges.py");
+}
+
+/// Only a node is sure to have an address beside loopback.
+#[test]
+#[ignore = "needs python3"]
+fn a_listener_is_its_address_and_its_port() {
+    let script = "
+import socket
+hosts = ['127.0.0.1', socket.gethostbyname(socket.gethostname())]
+first = socket.create_server((hosts[1], 9000))
+print(socket.socket().connect_ex((hosts[0], 9000)), end=' ')
+for host, listener in zip(hosts, [socket.create_server((hosts[0], 9000)), first]):
+    client = socket.create_connection((host, 9000))
+    print(listener.accept()[1] == client.getsockname(), end=' ')
+print('done')";
+    let lines = output(alone(Program::new(python()).arg("-c").arg(script)).runs(1));
+    assert_eq!(lines[0], "111 True True done");
+}
+
 #[track_caller]
 fn prints_as_on_linux(probe: &str) {
     let real = run(Command::new(python()).arg(probe));

@@ -6,7 +6,7 @@ use libc::*;
 
 use crate::argument::registers;
 use crate::argument::{self, Argument};
-use crate::os::{Os, Result};
+use crate::os::{Error, Os, Result};
 
 /// `None` if it is none of them.
 pub(super) unsafe fn call(
@@ -38,6 +38,7 @@ pub(super) unsafe fn call(
         SYS_pipe => (SYS_pipe2, &[a]),
         SYS_eventfd => (SYS_eventfd2, &[a]),
         SYS_accept => (SYS_accept4, &[a, b, c]),
+        SYS_epoll_create if arguments[0].int() <= 0 => return Some(Err(Error::Errno(EINVAL))),
         SYS_epoll_create => (SYS_epoll_create1, &[]),
         SYS_epoll_wait => (SYS_epoll_pwait, &[a, b, c, d]),
         SYS_poll => (SYS_ppoll, &[a, b]),

@@ -43,7 +43,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 }?;
             }
             (SYS_bind, [_, address, length, ..]) => {
-                os.bind(fd, whole(address.address()?, length)?)?
+                os.bind(fd, whole(address.address()?, length)?)?;
             }
             (SYS_listen, [_, backlog, ..]) => os.listen(fd, backlog.0 as u32 as usize)?,
             (SYS_accept4, [_, address, length, flags, ..]) => {
@@ -52,7 +52,7 @@ pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6])
                 return Ok(accepted as usize);
             }
             (SYS_connect, [_, address, length, ..]) => {
-                os.connect(fd, whole(address.address()?, length)?)?
+                os.connect(fd, whole(address.address()?, length)?)?;
             }
             (SYS_shutdown, [_, how, ..]) => os.shut_down(fd, how.int())?,
             (SYS_getsockname | SYS_getpeername, [_, address, length, ..]) => {
