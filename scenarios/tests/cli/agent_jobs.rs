@@ -82,18 +82,18 @@ fn an_incident_is_a_fault_in_a_table_in_a_word_and_in_the_story() {
     let words = "overload at request 1 to the provider, 2 times in a row";
     let table = desk_of("as-table", "good", &incident("overload", "times = 2"));
     table.says("job.toml seeds=1 --no-figures", 0, words);
-    let fragile = desk_of("in-story", "fragile", &incident("outage", ""));
+    let fragile = desk_of("in-story", "fragile", &incident("overload", ""));
     fragile.says(
         "trace job.toml --seed 0",
         0,
-        "Faults before it: outage at request 1 to the provider.",
+        "Faults before it: overload at request 1 to the provider.",
     );
 
     let word = desk_of("as-word", "good", "");
     word.says("job.toml incident=overload times=2 seeds=1 --no-figures", 0, words);
-    word.says("job.toml incident=lost-reply", 2, "this happens only at a tool");
-    word.says("job.toml incident=hang at=5s", 2, "`at` does not apply");
-    word.says("raft incident=hang", 2, "an incident hits a request of a [job], and raft has none");
+    word.says("job.toml incident=lost-reply", 3, "this happens only at a tool");
+    word.says("job.toml incident=hang at=5s", 3, "`at` does not apply");
+    word.says("raft incident=hang", 3, "an incident hits a request of a [job], and raft has none");
 }
 
 #[test]
