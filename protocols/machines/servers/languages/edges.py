@@ -12,6 +12,7 @@ import tempfile
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
 LIBC = ctypes.CDLL(None, use_errno=True)
@@ -73,6 +74,14 @@ def connects() -> None:
     end.setblocking(False)
     print("unconnected", events(end), result(lambda: end.send(b"x")))
     print("refused", result(lambda: end.connect(address)), events(end) > 0, result(lambda: end.connect(address)))
+
+    def first_answer() -> int:
+        with socket.socket(type=socket.SOCK_STREAM | socket.SOCK_NONBLOCK) as own:
+            return own.connect_ex(address)
+
+    # A node delays some calls of any thread but its first.
+    with ThreadPoolExecutor(1) as pool:
+        print("first", {pool.submit(first_answer).result() for _ in range(100)})
 
     closed.listen(0)
     print("again", result(lambda: end.connect(address)), events(end), *(result(lambda: end.connect(address)) for _ in range(2)))

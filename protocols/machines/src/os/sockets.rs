@@ -142,7 +142,12 @@ impl Sockets for Thread {
         }
         let Some(link) = description.socket()?.link() else { return Ok(()) };
 
+        // A first call that must not wait never has the result, even if the answer comes while its thread is delayed.
+        let can_have_result = is_repeated || description.is_blocking();
         let result = self.poll_socket(&description, 0, SO_SNDTIMEO, |cx| {
+            if !can_have_result {
+                return Poll::Pending;
+            }
             Stream(self.machine(), link).poll_connected(cx).map_err(Into::into)
         });
         match result {
