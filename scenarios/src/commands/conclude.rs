@@ -207,7 +207,8 @@ pub(super) fn first_screen(
     summary: &Summary,
     details: (Option<&Failure>, Option<&HeldOut>),
     extra: (Option<Budget>, &Checked),
-    _: (&Folder, &str),
+    _: &Folder,
+    _: &str,
 ) -> Result<Screen, Error> {
     Ok(screen::sweep::screen(findings, summary, details, extra).0)
 }

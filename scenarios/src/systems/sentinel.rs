@@ -5,7 +5,6 @@ mod variables;
 
 use serde_json::{Value as Json, json};
 use sim_core::fault::{Exit, FaultKind as Kind};
-use sim_core::section::keys_of;
 use sim_core::time::Duration;
 
 use super::case::CUTS;
@@ -80,6 +79,7 @@ const fn lacks_sentinels(_: &Runs<'_>) -> bool {
 fn lacks_sentinels(runs: &Runs<'_>) -> bool {
     use protocols::replication::primary_backup::Config;
     use sim_core::process::Process;
+    use sim_core::section::keys_of;
 
     let mut keys = runs.protocol.as_object().cloned().unwrap_or_default();
     keys.retain(|key, _| !keys_of::<Process>().contains(&key.as_str()));
