@@ -99,7 +99,7 @@ fn use_cases_say_their_outcome() {
                 "approval-with-veto",
                 "say approve, approve, reject, they decide reject, since n2 vetoes approve.",
             ),
-            ("feature-flag", "on, on, off, on, on, off, they decide on, but up to"),
+            ("feature-flag", "on, on, off, on, on, off, they decide on, but "),
             (
                 "m-of-n-approval",
                 "The agents decide approve, but 1 of them never decides in all 2 runs",

@@ -95,10 +95,12 @@ fn no_run_passes_in_which_clients_ask_and_nobody_is_answered() {
 fn a_fault_without_effect_changes_nothing() {
     let wrong = some_protocols().into_par_iter().flat_map_iter(|(kind, nodes)| {
         let real = fault("crash", "2s", "target = \"n0\"\nrestart_after = \"1s\"");
-        let plain = run(&scenario(kind, nodes, "30s", &real));
+        // A load without an end would last until after the last fault, whatever that does.
+        let text = with_defaults(&scenario(kind, nodes, "30s", &real));
+        let plain = run(&text);
         let idle = [fault("heal", "15s", ""), fault("loss", "15s", "probability = \"0%\"")];
         idle.into_iter().flat_map(move |idle| {
-            let with = run(&scenario(kind, nodes, "30s", &(real.clone() + &idle)));
+            let with = run(&format!("{text}\n{idle}"));
             let differs = |(one, other): &(&Outcome, &Outcome)| {
                 one.verdict != other.verdict
                     || one.metrics != other.metrics

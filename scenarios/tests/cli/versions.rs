@@ -85,9 +85,10 @@ fn comment_does_not_change_a_run() {
     assert_eq!(run(&header.replace('\n', "\r\n")), pinned);
     assert_eq!(run(own), plain);
     assert_eq!(run(&format!("{own}\n# What is left: three servers.")), plain);
-    for line in sample(1, header.lines()) {
-        assert_eq!(run(&header.replace(line, "")), plain, "without {line}");
-    }
+    // Only the first line, with its seed and its release, tells a case from a file that somebody has written.
+    let (first, others) = header.split_once('\n').expect("several lines");
+    assert_eq!(run(others), plain);
+    assert_ne!(run(first), plain);
 }
 
 #[test]
