@@ -112,7 +112,10 @@ fn tell_planted(desk: &Desk, protocol: &str, bug: &str) {
         let kind = words.next().expect("a kind").replace("corrupt", "Byzantine");
         let (_, faults) = told.split_once("It took ").unwrap_or_else(|| panic!("{fault}: {told}"));
         // Each of several faults has a sentence of its own.
-        let faults = faults.replace(". First came ", " ").replace(". Then came ", " ");
+        let faults = faults
+            .replace(". It was ", " ")
+            .replace(". First came ", " ")
+            .replace(". Then came ", " ");
         let faults = faults.split(". ").next().expect("a sentence");
         let nodes = words
             .filter(|word| word.parse::<sim_core::id::NodeId>().is_ok() && word.starts_with('n'));

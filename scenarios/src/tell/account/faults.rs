@@ -21,6 +21,9 @@ const MOST_EVENTS: u64 = 5_000_000;
 /// Of an entry that struck more often, and of all faults where none is known to be needed, the last so many are told.
 const MOST_STRIKES: usize = 3;
 
+/// A fault with more letters would make the sentence that introduces it longer than two lines.
+const LONGEST_CLAUSE: usize = 95;
+
 /// Each fault of a list has a sentence of its own.
 const NEXT: &str = ". Then came ";
 
@@ -87,6 +90,11 @@ pub(super) fn needed(
             format!("The same run also fails without its fault: {}.", latest(point, &before))
         }
         0 => format!("No single fault was needed; before it came {}.", latest(point, &before)),
+        1 if list.split(NEXT).next().is_some_and(|first| first.len() > LONGEST_CLAUSE) => {
+            format!(
+                "It took one fault, and leaving that out prevents it in this run. It was {list}."
+            )
+        }
         1 => format!("It took one fault, and leaving that out prevents it in this run: {list}."),
         count => {
             format!(
