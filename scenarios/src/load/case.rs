@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
-use sim_core::fault::{FaultSpec, Incident};
 use sim_core::id::NodeId;
 use sim_core::settings::{Origin, Settings};
 use sim_core::time::Duration;
@@ -66,9 +65,6 @@ pub(crate) struct Case {
     /// These come after those of the scenario.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     fault: Vec<Json>,
-    /// Further faults, in the form that the file of a job has too.
-    #[serde(skip_serializing)]
-    incident: Vec<Incident>,
     pub(crate) expect: Vec<Json>,
     /// Those of the real files that the programs had read, by their paths.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -195,12 +191,11 @@ impl Case {
         if let Some(reason) = root[FORMAT_KEY].as_integer().and_then(unknown_format) {
             return Err(invalid(file, &reason));
         }
-        let mut case: Self =
+        let case: Self =
             toml::from_str(text).map_err(|it| invalid(file, it.to_string().trim_end()))?;
         if case.seeds.starts_with('@') {
             return Err(invalid(file, "a case cannot read seeds from a file"));
         }
-        case.fault.extend(case.incident.drain(..).map(|it| json!(FaultSpec::from(it))));
         Ok(Some(case))
     }
 

@@ -89,6 +89,13 @@ fn an_incident_is_a_fault_in_a_table_in_a_word_and_in_the_story() {
         "Faults before it: overload at request 1 to the provider.",
     );
 
+    // Stored runs and cases of 0.1.9 have their incidents among the keys of the protocol.
+    let stored = desk_of("as-stored", "good", "");
+    let job = "job = { command = '/usr/bin/python3 -S job.py good' }";
+    let listed = "incident = [{ kind = 'overload', request = 1, times = 2 }]";
+    stored.put("job.toml", format!("format = 9\n[protocol]\nkind = 'machines'\n{job}\n{listed}\n"));
+    stored.says("job.toml seeds=1 --no-figures", 0, words);
+
     let word = desk_of("as-word", "good", "");
     word.says("job.toml incident=overload times=2 seeds=1 --no-figures", 0, words);
     word.says("job.toml incident=lost-reply", 3, "this happens only at a tool");
