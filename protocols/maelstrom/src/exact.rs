@@ -1,90 +1,96 @@
 //! JSON that passes through unchanged: numbers keep all their digits, and a body the order of its keys.
 //!
-//! `serde_json` does the parsing. Its features for digits and order would change every [`Value`] in a build, and a
-//! `RawValue` keeps the blanks, which would count towards the size of a message.
+//! The features of `serde_json` for digits and order would change every [`Value`] in a build, so this uses its [`RawValue`].
 
-use std::borrow::Cow;
+use std::collections::BTreeMap;
 
+use serde::{Serialize, Serializer};
 use serde_json::Value;
+use serde_json::value::RawValue;
 
-/// How a string begins that stands for a number which [`Value`] cannot hold exactly, as JSON.
-const MARK: &str = "\"\\u0000number ";
+/// How a string begins that stands for a number which [`Value`] cannot hold exactly.
+const MARK: &str = "\0number ";
 
-/// The strings, numbers, words and signs of valid JSON, without the blanks between them.
-fn tokens(mut text: &str) -> impl Iterator<Item = &str> {
-    std::iter::from_fn(move || {
-        text = text.trim_ascii_start();
-        let bytes = text.as_bytes();
-        let mut end = 1;
-        match bytes.first()? {
-            b'"' => {
-                while end < bytes.len() && bytes[end] != b'"' {
-                    end += if bytes[end] == b'\\' { 2 } else { 1 };
-                }
-                end += 1;
-            }
-            b'{' | b'}' | b'[' | b']' | b',' | b':' => {}
-            _ => {
-                let ends = |it: &u8| matches!(it, b',' | b']' | b'}' | b':' | b'"' | ..=b' ');
-                end += bytes[1..].iter().position(ends).unwrap_or(bytes.len() - 1);
-            }
-        }
-        let token;
-        (token, text) = text.split_at_checked(end).unwrap_or((text, ""));
-        Some(token)
-    })
-}
+/// As in `serde_json`, which does not limit a raw value.
+const DEEPEST: usize = 127;
 
-fn is_inexact(token: &str) -> bool {
-    token.starts_with(|c: char| c == '-' || c.is_ascii_digit())
-        && (token == "-0" || token.parse::<i64>().is_err() && token.parse::<u64>().is_err())
+fn has_floats(value: &Value) -> bool {
+    match value {
+        Value::Array(items) => items.iter().any(has_floats),
+        Value::Object(fields) => fields.values().any(has_floats),
+        other => other.is_f64(),
+    }
 }
 
 /// Reads JSON; `None` if it is none. Numbers other than integers of 64 bits become marked strings.
 pub(crate) fn parse(text: &str) -> Option<Value> {
-    if !tokens(text).any(is_inexact) {
-        return serde_json::from_str(text).ok();
+    match serde_json::from_str(text) {
+        Ok(value) if !has_floats(&value) => Some(value),
+        // A number can also be too large for a float.
+        _ => with_marks(serde_json::from_str(text).ok()?, DEEPEST),
     }
-    serde_json::from_str::<serde::de::IgnoredAny>(text).ok()?;
-    let marked = tokens(text).map(|token| match is_inexact(token) {
-        true => Cow::Owned(format!("{MARK}{token}\"")),
-        false => Cow::Borrowed(token),
-    });
-    serde_json::from_str(&marked.collect::<String>()).ok()
+}
+
+fn with_marks(raw: &RawValue, levels_left: usize) -> Option<Value> {
+    let (text, inner) = (raw.get(), |raw| with_marks(raw, levels_left.checked_sub(1)?));
+    match text.as_bytes().first()? {
+        b'[' => serde_json::from_str::<Vec<&RawValue>>(text).ok()?.into_iter().map(inner).collect(),
+        b'{' => {
+            let fields: BTreeMap<String, &RawValue> = serde_json::from_str(text).ok()?;
+            fields.into_iter().map(|(key, raw)| Some((key, inner(raw)?))).collect()
+        }
+        b'-' | b'0'..=b'9' => {
+            let integer = serde_json::from_str(text).ok().filter(|it| !has_floats(it));
+            integer.or_else(|| Some(format!("{MARK}{text}").into()))
+        }
+        _ => serde_json::from_str(text).ok(),
+    }
+}
+
+/// A value whose marked strings are written as the numbers that they stand for.
+struct Unmarked<'a>(&'a Value);
+
+impl Serialize for Unmarked<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self.0 {
+            Value::Array(items) => serializer.collect_seq(items.iter().map(Unmarked)),
+            Value::Object(fields) => {
+                serializer.collect_map(fields.iter().map(|(key, it)| (key, Unmarked(it))))
+            }
+            other => {
+                match digits(other).and_then(|it| serde_json::from_str::<&RawValue>(it).ok()) {
+                    Some(number) => number.serialize(serializer),
+                    None => other.serialize(serializer),
+                }
+            }
+        }
+    }
+}
+
+fn digits(value: &Value) -> Option<&str> {
+    value.as_str()?.strip_prefix(MARK)
 }
 
 /// Writes what [`parse`] has read.
 pub(crate) fn text(value: &Value) -> String {
-    let text = value.to_string();
-    if !text.contains(MARK) {
-        return text;
-    }
-    tokens(&text)
-        .map(|it| it.strip_prefix(MARK).map_or(it, |it| it.trim_end_matches('"')))
-        .collect()
+    serde_json::to_string(&Unmarked(value)).expect("all keys are strings")
 }
 
 /// The nearest float to a number that [`parse`] has read.
 pub(crate) fn float(value: &Value) -> Option<f64> {
-    value.as_f64().or_else(|| serde_json::from_str(value.as_str()?.strip_prefix("\0number ")?).ok())
+    value.as_f64().or_else(|| serde_json::from_str(digits(value)?).ok())
 }
 
-/// The text of the `body` of a valid line, without blanks.
+/// The text of the `body` of a valid line. It has no blanks, which would count towards the size of a message.
 pub(crate) fn body(line: &str) -> String {
-    let (mut body, mut depth, mut last, mut is_inside) = (String::new(), 0, "", false);
-    for token in tokens(line) {
-        is_inside &= depth > 1 || !matches!(token, "," | "}");
-        if is_inside {
-            body += token;
-        }
-        match token {
-            "{" | "[" => depth += 1,
-            "}" | "]" => depth -= 1,
-            ":" if depth == 1 && last == "\"body\"" => (body, is_inside) = (String::new(), true),
-            _ => {}
-        }
-        last = token;
-    }
+    let fields: BTreeMap<String, &RawValue> = serde_json::from_str(line).unwrap_or_default();
+    let mut body = fields.get("body").map(|raw| raw.get().to_owned()).unwrap_or_default();
+    let (mut is_in_string, mut is_escaped) = (false, false);
+    body.retain(|letter| {
+        is_in_string ^= letter == '"' && !is_escaped;
+        is_escaped = letter == '\\' && !is_escaped;
+        is_in_string || !letter.is_ascii_whitespace()
+    });
     body
 }
 
