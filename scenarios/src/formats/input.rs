@@ -118,7 +118,7 @@ impl<'a> Input<'a> {
         self.at_most(MOST_LINES)?;
         let plain = || Sheet::read(self.text, &is_head);
         // A table within a quoted cell is a text of that cell.
-        let has_table = |text: &str| markdown::tables(text).next().is_some();
+        let has_table = |text: &str| !markdown::tables(text).is_empty();
         let is_outer = |sheet: &Sheet| sheet.rows.iter().any(|(_, row)| row.iter().any(has_table));
         let outer =
             has_table(self.text).then(plain).and_then(|it| it.ok().flatten()).filter(is_outer);

@@ -1,36 +1,37 @@
 //! Tables in Markdown, rewritten as text with `|` between the cells.
 
+use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
+
 /// The most tables of one file that are read.
 const MOST_TABLES: usize = 100;
 
-/// Whether a line is the one below the names of the columns, such as `|---|:-:|`.
-fn is_rule(line: &str) -> bool {
-    line.contains('|') && line.contains('-') && line.chars().all(|letter| "|-: \t".contains(letter))
-}
-
-/// A row without its outer bars, and its cells without emphasis.
-fn plain(row: &str) -> String {
-    let row = row.trim();
-    let row = row.strip_prefix('|').unwrap_or(row);
-    let cells = row.strip_suffix('|').unwrap_or(row).split('|');
-    cells.map(|cell| cell.trim().trim_matches(['*', '`'])).collect::<Vec<_>>().join("|")
-}
-
 /// Each table of a text. Its rows keep their line numbers: an empty row stands for each other line above them.
-pub(crate) fn tables(text: &str) -> impl Iterator<Item = String> {
-    // Most files are no Markdown, and may be long.
-    let lines: Vec<&str> = if text.contains('|') { text.lines().collect() } else { Vec::new() };
-    let rules: Vec<usize> =
-        (1..lines.len()).filter(|at| is_rule(lines[*at]) && lines[at - 1].contains('|')).collect();
-    rules.into_iter().take(MOST_TABLES).map(move |rule| {
-        let mut table = format!("{}{}\n|\n", "|\n".repeat(rule - 1), plain(lines[rule - 1]));
-        for row in lines[rule + 1..].iter().take_while(|line| line.contains('|') && !is_rule(line))
-        {
-            table += &plain(row);
-            table.push('\n');
+pub(crate) fn tables(text: &str) -> Vec<String> {
+    // Most files are no Markdown, and may be long. Below its names, a table has a line such as `|---|:-:|`.
+    let is_rule =
+        |line: &str| line.contains('|') && line.chars().all(|letter| "|-:> \t".contains(letter));
+    if !text.contains('|') || !text.lines().any(is_rule) {
+        return Vec::new();
+    }
+
+    let (mut tables, mut table, mut cells) = (Vec::new(), String::new(), Vec::new());
+    for (event, place) in Parser::new_ext(text, Options::ENABLE_TABLES).into_offset_iter() {
+        match event {
+            Event::Start(Tag::Table(_)) if tables.len() == MOST_TABLES => break,
+            Event::Start(Tag::Table(_)) => {
+                table = "|\n".repeat(text[..place.start].matches('\n').count());
+            }
+            // A name such as `a*b*c` stays as it is written, so only the emphasis of a whole cell is removed.
+            Event::Start(Tag::TableCell) => cells.push(text[place].trim().trim_matches(['*', '`'])),
+            Event::End(TagEnd::TableHead) => {
+                table += &(std::mem::take(&mut cells).join("|") + "\n|\n");
+            }
+            Event::End(TagEnd::TableRow) => table += &(std::mem::take(&mut cells).join("|") + "\n"),
+            Event::End(TagEnd::Table) => tables.push(std::mem::take(&mut table)),
+            _ => {}
         }
-        table
-    })
+    }
+    tables
 }
 
 #[cfg(test)]
@@ -47,10 +48,10 @@ mod tests {
             values in prop::collection::vec(0_u32..999, 1..9), bar in "\\|?", mark in "(\\*\\*|`)?", above in 0_usize..70,
         ) {
             let rows: String = values.iter().map(|it| format!("{bar} a b | {mark}{it}{mark} {bar}\n")).collect();
-            let text = format!("{}{bar} name | ms {bar}\n{bar}---|--:{bar}\n{rows}\nMore, text\n", "Text.\n".repeat(above));
+            let text = format!("{}{bar} name | ms {bar}\n{bar}---|--:{bar}\n{rows}\nMore, text\n", "Text.\n\n".repeat(above));
             let sheet = Input::new(&text).sheet(|names, _| names.get(1) == Some("ms")).expect("no error").expect("a table");
             let found: Vec<_> = sheet.rows.iter().map(|(line, row)| (*line, sheet.number(&row[1]))).collect();
-            let expected: Vec<_> = (above + 3..).zip(values.iter().map(|it| Some(f64::from(*it)))).collect();
+            let expected: Vec<_> = (2 * above + 3..).zip(values.iter().map(|it| Some(f64::from(*it)))).collect();
             prop_assert_eq!(found, expected);
         }
 
