@@ -28,13 +28,6 @@ impl<T: DeserializeOwned> Key<T> {
         T::deserialize(Some(value).filter(|value| !value.is_null())?).ok()
     }
 
-    /// The same for a key that the problem adds to `[workload]`.
-    pub(crate) fn in_load(&self, simulation: &dyn Simulation) -> Option<T> {
-        let name = self.path.strip_prefix("workload.").expect("it is a key of the workload");
-        let load = serde_json::to_value(simulation.load()).expect("settings can be written");
-        T::deserialize(load.get(name).filter(|value| !value.is_null())?).ok()
-    }
-
     /// Its value in resolved settings; `None` if they lack it.
     pub(crate) fn of(&self, settings: &Json) -> Option<T> {
         T::deserialize(Some(self.at(settings)).filter(|value| !value.is_null())?).ok()

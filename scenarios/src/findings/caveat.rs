@@ -162,7 +162,7 @@ impl Caveat {
 fn constant_timeout(point: &Point) -> Option<DurationRange> {
     let is_raft = point.entry.name.starts_with("raft") && point.simulation.setup().nodes > 1;
     let timeout: DurationRange =
-        is_raft.then(|| point.setting(key::ELECTION_TIMEOUT))??.parse().ok()?;
+        is_raft.then(|| point.get(key::ELECTION_TIMEOUT))??.parse().ok()?;
     (timeout.min == timeout.max).then_some(timeout)
 }
 

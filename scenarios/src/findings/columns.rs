@@ -78,7 +78,7 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
     if point.entry.about.is_service && point.simulation.programs().is_some() {
         columns.push(Column::occasional("failed operations", "ops_refused_count"));
     }
-    if point.entry.problem == "log" && point.setting(key::EMPTY_BLOCKS).is_some() {
+    if point.entry.problem == "log" && point.get(key::EMPTY_BLOCKS).is_some() {
         columns
             .insert(0, Column::occasional("block interval", Described::BLOCK_INTERVAL.metric.name));
     }
@@ -145,7 +145,7 @@ pub(crate) fn declared(point: &Point) -> Vec<Column> {
         for (key, label, metric) in
             [(key::PRICE, "cost", "price_units"), (key::TOKENS, "tokens", "tokens_count")]
         {
-            if point.of_load(key).is_some_and(|each| each.is_array())
+            if point.get(key).is_some_and(|each| each.is_array())
                 && columns.iter().all(|column| column.metric != metric)
             {
                 columns.insert(columns.len().min(1), Column::occasional(label, metric).as_mean());

@@ -39,7 +39,7 @@ pub(super) const SPLIT_VIEWS: Harm = Harm::new(
 /// metric are harmless under other settings.
 pub(super) fn of_settings(point: &Point) -> Option<&'static Harm> {
     if point.entry.name == "voting" && point.answers.is_none() {
-        return point.setting(key::RULE)?.contains("veto(").then_some(&MISSED_VETO);
+        return point.get(key::RULE)?.contains("veto(").then_some(&MISSED_VETO);
     }
     if point.measures(Described::ABANDONED_CALLS.metric.name) && point.has(key::CALL_RETRIES) {
         return Some(&ABANDONED);

@@ -70,15 +70,14 @@ fn exceeds_workers(point: &Point) -> bool {
     const QUANTILES: u64 = 100;
     let Some(rate) = point.simulation.workload().rate else { return false };
     let Some(key) = work_key(point.entry) else { return false };
-    let Some(work) = point.setting_named::<Latency>(&key) else { return false };
+    let Some(work) = point.at::<Latency>(&format!("protocol.{key}")) else { return false };
     let mut mean = 0.0;
     for step in 0..QUANTILES {
         let bits = u64::MAX / (2 * QUANTILES) * (2 * step + 1);
         mean += work.sample(bits).as_millis_f64() / QUANTILES as f64;
     }
     let workers = point.simulation.setup().nodes.saturating_sub(services(point.entry));
-    point.setting_named("lock") != Some(true)
-        && mean.round() >= rate.interval(workers).as_millis_f64()
+    !point.is_lock() && mean.round() >= rate.interval(workers).as_millis_f64()
 }
 
 /// Whether requests come faster than a node can handle one message from each node.

@@ -87,7 +87,7 @@ fn always_decides(point: &Point) -> bool {
 /// Whether the rule always has a winner, and the first of several is decided.
 fn breaks_ties(point: &Point) -> bool {
     let can_stay_open = matches!(
-        point.setting(key::RULE).and_then(|rule| rule.parse().ok()),
+        point.get(key::RULE).and_then(|rule| rule.parse().ok()),
         None | Some(
             Kind::Majority(_)
                 | Kind::Supermajority(..)
@@ -97,7 +97,7 @@ fn breaks_ties(point: &Point) -> bool {
                 | Kind::Veto(_)
         )
     );
-    !can_stay_open && point.setting(key::TIE).is_some_and(|tie| tie == "first")
+    !can_stay_open && point.get(key::TIE).is_some_and(|tie| tie == "first")
 }
 
 /// The mean accuracy of the agents of a point, if they are samples.

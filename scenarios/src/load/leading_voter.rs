@@ -35,8 +35,8 @@ impl Choices {
     /// Both, if the outcome depends on the choice and the point leaves it open. Monitors have no standing leader.
     pub(crate) fn both(self, point: &Point) -> Option<[NodeId; 2]> {
         let both = [self.hit?, self.spared?];
-        let has_monitors = point.setting(key::MANAGED_BY).is_some_and(|it| it == "monitors");
-        let is_open = point.setting(key::LEADING_VOTER).is_none() && !has_monitors;
+        let has_monitors = point.get(key::MANAGED_BY).is_some_and(|it| it == "monitors");
+        let is_open = point.get(key::LEADING_VOTER).is_none() && !has_monitors;
         is_open.then_some(both)
     }
 }

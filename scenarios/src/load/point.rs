@@ -1,8 +1,8 @@
 //! One point of a sweep: a complete scenario, read into an experiment of one protocol.
 //!
-//! Sections are read one by one, so that a mistake in `[network]` does not hide one in `[[fault]]`,
-//! and the experiment is written out again with all defaults: that text is what was really run, and
-//! its digest names the folder of the results.
+//! Sections are read one by one, so that a mistake in `[network]` does not hide one in `[[fault]]`.
+
+mod resolved;
 
 use std::borrow::Cow;
 use std::ops::Deref;
@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 
 use protocols::problem::decision::Answers;
 use records::guard::shielded;
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 use sim_core::fault::{Fault, FaultKind, FaultSpec, ProfileSpec};
 use sim_core::latency::Latency;
 use sim_core::settings::{ConfigError, Origin, Settings, Value};
@@ -19,6 +19,7 @@ use sim_core::setup::{MAX_NODES, Setup};
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
 
+use self::resolved::resolve;
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{splice, take_at};
 use crate::base::key::{self, Key};
@@ -26,12 +27,10 @@ use crate::base::registry;
 use crate::base::values::section;
 pub(crate) use crate::base::values::{argument, read, text};
 pub use crate::base::values::{at, inline, plain, settings};
-use crate::load::data::DRAWN;
 use crate::load::derived::{Assumed, DEFAULT, Derived};
 use crate::load::draft::Draft;
 use crate::load::draft::point::{Context, prepare};
 use crate::load::grid::{Axis, combination};
-use crate::load::identity::RESOLVED_FROM;
 use crate::load::need;
 use crate::load::own_keys::schemas;
 use crate::load::program::PROGRAM;
@@ -40,7 +39,6 @@ use crate::load::template::{self, Template};
 use crate::load::tolerance::Tolerance;
 use crate::load::variant;
 use crate::load::{form, presets, regions};
-use crate::systems::server_file::ServerFile;
 use crate::team::{liars, panel};
 
 /// How long a run is watched after its measurements at most, if the scenario does not say.
@@ -181,7 +179,7 @@ impl Point {
 
     /// The requests that one operation of a client stands for.
     pub(crate) fn client_batch(&self) -> u32 {
-        self.of_load(key::CLIENT_BATCH).map_or(1, |count| count as u32)
+        self.get(key::CLIENT_BATCH).map_or(1, |count| count as u32)
     }
 
     /// Whether its runs measure the outage of single clients, since a partition can separate them.
@@ -198,7 +196,7 @@ impl Point {
 
     /// Whether its workers hold a lock, and execute no jobs.
     pub(crate) fn is_lock(&self) -> bool {
-        self.entry.problem == "work" && self.setting(key::LOCK) == Some(true)
+        self.entry.problem == "work" && self.get(key::LOCK) == Some(true)
     }
 
     /// Whether its outage is one of its results: that of a service, or of a lock.
@@ -223,7 +221,7 @@ impl Point {
 
     /// Whether its agents read before they think and write.
     pub(crate) fn has_steps(&self) -> bool {
-        self.of_load(key::STEP).is_some_and(|step| step != "request")
+        self.get(key::STEP).is_some_and(|step| step != "request")
     }
 
     /// The names of its nodes: those of its team, or of the recorded agents on its panel.
@@ -238,7 +236,7 @@ impl Point {
 
     /// The nodes that have a voter of its controller beside them.
     pub(crate) fn voters(&self) -> Vec<sim_core::id::NodeId> {
-        match self.setting(key::PROTOCOL_VOTERS).unwrap_or_default() {
+        match self.get(key::PROTOCOL_VOTERS).unwrap_or_default() {
             rule if rule == "beside-nodes" => self.simulation.setup().cluster().nodes().collect(),
             listed => serde_json::from_value(listed).unwrap_or_default(),
         }
@@ -296,80 +294,9 @@ impl Point {
         self.document.document.read()
     }
 
-    /// The value that a key has in its runs, be it written or a default.
-    pub(crate) fn get<T: serde::de::DeserializeOwned>(&self, key: Key<T>) -> Option<T> {
-        key.of(&self.resolved())
-    }
-
-    /// The same for a key of `[protocol]`, at less cost.
-    pub(crate) fn setting<T: serde::de::DeserializeOwned>(&self, key: Key<T>) -> Option<T> {
-        key.in_protocol(self.simulation.as_ref())
-    }
-
-    /// The same for a key that the problem adds to `[workload]`.
-    pub(crate) fn of_load<T: serde::de::DeserializeOwned>(&self, key: Key<T>) -> Option<T> {
-        key.in_load(self.simulation.as_ref())
-    }
-
-    /// Some keys of `[workload]`, as the type that has them. Its other fields have their defaults.
-    pub(crate) fn some_of_load<T: serde::de::DeserializeOwned + Default>(
-        &self,
-        paths: &[&str],
-    ) -> T {
-        let (resolved, mut own) = (self.resolved(), serde_json::Map::new());
-        for path in paths {
-            let name = path.strip_prefix("workload.").expect("it is a key of the workload");
-            own.extend(at(&resolved, path).map(|value| (name.to_owned(), value.clone())));
-        }
-        serde_json::from_value(own.into()).unwrap_or_default()
-    }
-
-    /// The value of a key that may also be a word, if it is a number.
-    pub(crate) fn number(&self, key: Key<Json>) -> Option<u64> {
-        self.get(key)?.as_u64()
-    }
-
-    /// The value at a path that a protocol or a problem declares.
-    pub(crate) fn at<T: serde::de::DeserializeOwned>(&self, path: &str) -> Option<T> {
-        T::deserialize(at(&self.resolved(), path)?).ok()
-    }
-
-    /// The value of a key of `[protocol]` whose name the protocol declares.
-    pub(crate) fn setting_named<T: serde::de::DeserializeOwned>(&self, name: &str) -> Option<T> {
-        T::deserialize(&key::protocol_of(self.simulation.as_ref())[name]).ok()
-    }
-
-    /// Whether the key of `[protocol]` with this name has one of these values.
-    pub(crate) fn is_one_of(&self, name: &str, values: &[Json]) -> bool {
-        values.contains(&key::protocol_of(self.simulation.as_ref())[name])
-    }
-
     /// Whether its document has a key.
     pub(crate) fn has<T>(&self, key: Key<T>) -> bool {
         self.document().at(key.path).is_some()
-    }
-
-    /// Everything that is run, with all defaults. It is worked out anew each time.
-    pub fn resolved(&self) -> Json {
-        let mut resolved = resolve(self.entry, self.simulation.as_ref(), self.allow_unsafe);
-        if let Some(label) = &self.derived.label {
-            resolved["protocol"][variant::LABEL] = json!(label);
-        }
-        if let Some(system) = self.derived.system {
-            resolved["protocol"][RESOLVED_FROM] = json!(system.name);
-        }
-        // Its numbers have become nodes and voters, but a verdict still depends on the rest.
-        let file = ServerFile { copies: None, voters: None, ..self.derived.server_file.clone() };
-        if file != ServerFile::default() {
-            resolved[ServerFile::KEY] = json!(file);
-        }
-        // Machines have their names from their own tables.
-        if let agents @ [_, ..] = self.derived.names.agents(self.entry)
-            && self.simulation.programs().is_none()
-        {
-            resolved["team"] = json!(agents);
-        }
-        resolved
     }
 
     /// The swept settings as people write them: `network.loss=1% protocol.nodes=5`.
@@ -738,73 +665,5 @@ pub(crate) fn list<'a>(
             errors.push(Diagnostic::new("E0110", title, origin).label(format!("write [[{key}]]")));
             &[]
         }
-    }
-}
-
-/// Everything that is run, with all defaults, as the sections of a scenario.
-fn resolve(entry: &Entry, simulation: &dyn Simulation, allow_unsafe: bool) -> Json {
-    let setup = simulation.setup();
-    let mut protocol = json!({ "kind": entry.name, "nodes": setup.nodes, "mutant": setup.mutant });
-    merge(&mut protocol, to_json(simulation.config()));
-    let mut workload = to_json(simulation.workload());
-    merge(&mut workload, to_json(simulation.load()));
-    // What says when requests are drawn has no part in given ones, and a file may not have both.
-    if let Json::Object(fields) = &mut workload
-        && !simulation.workload().operations.is_empty()
-    {
-        fields.retain(|key, _| !DRAWN.contains(&key.as_str()));
-    }
-    let mut root = json!({
-        "horizon": setup.horizon,
-        "gst": setup.gst,
-        "delta": setup.delta,
-        "liveness_timeout": setup.liveness_timeout,
-        "linger": setup.linger,
-        "recovery": setup.recovery,
-        "budget": match setup.excess {
-            0 => json!(setup.budget),
-            excess => json!(format!("+{excess}")),
-        },
-        "allow_unsafe": allow_unsafe,
-        "stored": true,
-        "protocol": protocol,
-        "network": setup.network,
-        "disk": setup.disk,
-        "clock": setup.clock,
-        "cost": setup.cost,
-        "fault": setup.faults,
-        "adversary": setup.adversary,
-        "limits": setup.limits,
-        "workload": workload,
-    });
-    if let Some(order) = &setup.order {
-        root["order"] = json!(order);
-    }
-    if !setup.check.is_empty() {
-        root["check"] = json!(setup.check);
-    }
-    drop_nulls(&mut root);
-    root
-}
-
-fn to_json<T: serde::Serialize + ?Sized>(value: &T) -> Json {
-    // Settings are plain data; what cannot be written down is nothing that was set.
-    serde_json::to_value(value).unwrap_or(Json::Null)
-}
-
-fn merge(base: &mut Json, over: Json) {
-    if let (Json::Object(base), Json::Object(over)) = (base, over) {
-        base.extend(over);
-    }
-}
-
-fn drop_nulls(value: &mut Json) {
-    match value {
-        Json::Object(fields) => {
-            fields.retain(|_, value| !value.is_null());
-            fields.values_mut().for_each(drop_nulls);
-        }
-        Json::Array(items) => items.iter_mut().for_each(drop_nulls),
-        _ => {}
     }
 }

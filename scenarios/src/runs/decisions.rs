@@ -42,7 +42,7 @@ pub(crate) fn starts(plan: &Plan) -> Vec<Vec<u8>> {
     let labels = crate::load::label::Labels::of(&plan.points);
     let mut starts = Vec::new();
     for (at, point) in plan.points.iter().enumerate() {
-        let written = point.setting(key::RULE);
+        let written = point.get(key::RULE);
         let rule = match written.as_deref() {
             _ if point.derived.seats.is_cascade => "cascade",
             Some("minimax") if point.derived.seats.has_grades => MEDIAN,

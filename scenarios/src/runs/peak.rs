@@ -145,7 +145,7 @@ pub(crate) fn search(
     let bounds = [1, setup.nodes].map(|nodes| CLEARLY_MORE * of_leader * f64::from(nodes));
 
     // A request takes a few blocks, so a small batch may bound the rate long before.
-    let of_batch = point.setting(key::BATCH).map(|it| 4.0 * it as f64 / latency);
+    let of_batch = point.get(key::BATCH).map(|it| 4.0 * it as f64 / latency);
     let highest = round((MOST_OPERATIONS * trials.batch / trials.shortest_trial()).min(1e9), 2);
     let first = bounds[0].min(of_batch.unwrap_or(f64::INFINITY));
     let Range { carried, beyond } = trials.narrow(first, bounds, highest)?;

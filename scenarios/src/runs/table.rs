@@ -12,7 +12,6 @@ use reports::row::{CENSORED, FINGERPRINT, IDENTITY, VERDICT};
 use sim_core::fault::FaultKind;
 use sim_core::gauge::Curve;
 use sim_core::outcome::{Metrics, Outcome};
-use sim_core::simulation::Simulation;
 
 use crate::base::key;
 use crate::load::identity::identity;
@@ -78,8 +77,8 @@ pub(crate) fn series_rows(
     plan: &Plan,
     outcome: &Outcome,
 ) -> impl Iterator<Item = [String; 8]> {
-    let Point { entry, simulation, .. } = &plan.points[at];
-    let options = LazyCell::new(|| options(simulation.as_ref()));
+    let own @ Point { entry, .. } = &plan.points[at];
+    let options = LazyCell::new(|| own.get(key::OPTIONS).unwrap_or_default());
     outcome.curves.iter().map(move |point| {
         let is_over_options = |curve: &Curve| curve.name == point.curve && curve.x == OPTION_INDEX;
         let option =
@@ -95,11 +94,6 @@ pub(crate) fn series_rows(
             option.flatten().map_or_else(String::new, |name| text_cell(name).into_owned()),
         ]
     })
-}
-
-/// The names of the options that a problem's workload lists.
-fn options(simulation: &dyn Simulation) -> Vec<String> {
-    key::OPTIONS.in_load(simulation).unwrap_or_default()
 }
 
 /// The header of `failures.csv`.

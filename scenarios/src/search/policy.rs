@@ -121,7 +121,7 @@ impl Policy {
         if self.sees_inside {
             return Duration::ZERO;
         }
-        point.setting(key::START_UP).unwrap_or_default()
+        point.get(key::START_UP).unwrap_or_default()
     }
 
     /// The number of faults that may begin within that time.

@@ -241,7 +241,8 @@ fn can_reach(point: &Point, mark: &str) -> bool {
         |kind| point.simulation.setup().faults.iter().any(|spec| spec.fault.kind().name() == kind);
     let has_setting = |key| point.document().at(&format!("protocol.{key}")).is_some();
     let has_value = |(key, values): (&String, &serde_json::Value)| {
-        values.as_array().is_some_and(|values| point.is_one_of(key, values))
+        let own = point.at(&format!("protocol.{key}")).unwrap_or_default();
+        values.as_array().is_some_and(|values| values.contains(&own))
     };
 
     needs["problem"].as_str().is_none_or(|problem| problem == point.entry.problem)

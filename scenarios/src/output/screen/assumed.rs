@@ -118,7 +118,7 @@ fn load(point: &Point) -> Option<String> {
     match (workload.operations.len() as u64, workload.rate) {
         (count @ 1.., _) => Some(format!("{count} given request{}", plural(count))),
         _ if point.derived.curve.is_some() && point.param(key::RATE.path).is_some() => {
-            let warm_up = spoken(&json!(point.of_load(key::WARM_UP)));
+            let warm_up = spoken(&json!(point.get(key::WARM_UP)));
             Some(format!("open loop of {clients} for {length}, of which {warm_up} are warm-up"))
         }
         _ if point.derived.assumed.iter().any(is_named) => None,

@@ -115,14 +115,14 @@ fn model(point: &Point) -> Vec<String> {
     if cost.bytes_per_second.is_none() {
         let is_free = [key::SEND_COST, key::KILOBYTE_COST]
             .into_iter()
-            .all(|key| point.of_load(key).is_none_or(Duration::is_zero));
+            .all(|key| point.get(key).is_none_or(Duration::is_zero));
         sentences.push(if is_free {
             "Sending costs nothing, which flatters large clusters (uplink, send_cost).".to_owned()
         } else {
             "Bandwidth is unlimited (uplink).".to_owned()
         });
     }
-    if point.of_load(key::TCP) == Some(true) {
+    if point.get(key::TCP) == Some(true) {
         sentences.push("A connection carries one window in a round trip (tcp_window, tcp_slow_start_after_idle).".to_owned());
     }
     if point.simulation.contract().safety.byzantine > 0 {
@@ -133,12 +133,12 @@ fn model(point: &Point) -> Vec<String> {
     }
     let mut own = Vec::from_iter(point.simulation.facts().signing);
     if schemas(point.entry).contains_key("submit") {
-        let mempool = point.setting(key::MEMPOOL).unwrap_or_default();
+        let mempool = point.get(key::MEMPOOL).unwrap_or_default();
         own.push(if mempool == "shared" {
             "clients submit to one replica, which spreads their requests"
         } else if mempool == "digests" {
             "clients submit to all replicas, and proposals carry digests"
-        } else if point.setting(key::SUBMIT).is_some_and(|it| it == "one") {
+        } else if point.get(key::SUBMIT).is_some_and(|it| it == "one") {
             "clients submit to one replica"
         } else {
             "clients submit to all replicas"

@@ -1,7 +1,7 @@
 //! Which faults a violation needs. That a fault came before it proves nothing, so the run is repeated without each.
 
 use records::guard::guarded;
-use sim_core::fault::{Exit, Fault};
+use sim_core::fault::{ClockTrouble, DiskTrouble, Exit, Fault};
 use sim_core::id::NodeSet;
 use sim_core::injected::{Effect, Injected};
 use sim_core::link_fault::LinkFault;
@@ -9,9 +9,8 @@ use sim_core::outcome::{FaultEvent, Outcome, ViolationEvent};
 
 use super::label::with_plain_sets;
 use super::programs::Focus;
-use crate::base::key;
 use crate::base::numbers::{and, spoken};
-use crate::load::point::{self, Point};
+use crate::load::point::Point;
 use crate::search::without_fault;
 
 /// The most entries of a schedule that are left out in turn, and the most events of all these runs.
@@ -133,7 +132,9 @@ fn described(point: &Point, strike: &FaultEvent) -> String {
             (Effect::Other, Some(fault)) if fault.exit() == Exit::Reset => {
                 format!("a reset of the connections of {nodes:?}")
             }
-            (Effect::Other, _) => format!("{name}{} on {nodes:?}", size(point, strike)),
+            (Effect::Other, _) => {
+                format!("{name}{} on {nodes:?}", fault.map(size).unwrap_or_default())
+            }
         },
         Injected::Partition(sides) => {
             let sides = Vec::from_iter(sides.iter().map(|side| format!("{side:?}")));
@@ -202,31 +203,26 @@ fn on_links(
     }
 }
 
-/// The keys that say how strong a fault is, such as ` (factor 50)`. Its label has only its nodes.
-fn size(point: &Point, strike: &FaultEvent) -> String {
-    const OTHERS: [&str; 13] = [
-        "kind",
-        "target",
-        "how",
-        "at",
-        "for",
-        "restart_after",
-        "every",
-        "until",
-        "times",
-        "on",
-        "nth",
-        "since",
-        "after",
-    ];
-    let document = point.resolved();
-    let mut keys = Vec::new();
-    for (name, value) in document[key::FAULT.path][strike.fault].as_object().into_iter().flatten() {
-        if !OTHERS.contains(&name.as_str()) && (value.is_number() || value.is_string()) {
-            keys.push(format!("{name} {}", point::text(value)));
-        }
-    }
-    if keys.is_empty() { String::new() } else { format!(" ({})", keys.join(", ")) }
+/// How strong a fault is, such as ` (factor 50)`, in the keys of a file. Its label has only its nodes.
+fn size(fault: &Fault) -> String {
+    let keys = match fault {
+        Fault::SlowNode { work, .. } => format!("work {work}"),
+        Fault::Churn { up, down, .. } => format!("down {down}, up {up}"),
+        Fault::Deploy { down, pause, .. } if pause.is_zero() => format!("down {down}"),
+        Fault::Deploy { down, pause, .. } => format!("down {down}, pause {pause}"),
+        Fault::Clock { trouble, .. } => match trouble {
+            ClockTrouble::Step(by) => format!("by {by}"),
+            ClockTrouble::Jump(by) => format!("by +{by}"),
+            ClockTrouble::Drift(ppm) => format!("ppm {ppm}"),
+            ClockTrouble::Strobe { by, period } | ClockTrouble::Wave { by, period } => {
+                format!("by +{by}, period {period}")
+            }
+        },
+        Fault::Disk { trouble: DiskTrouble::Slow(factor), .. } => format!("factor {factor}"),
+        Fault::Disk { trouble: DiskTrouble::Corrupt(records), .. } => format!("records {records}"),
+        _ => return String::new(),
+    };
+    format!(" ({keys})")
 }
 
 #[cfg(test)]

@@ -285,7 +285,7 @@ impl Lineup {
 
     /// For how long an orchestrator waits: by default until the first whole second that leaves room for the slowest call.
     pub(super) fn deadline(&self) -> Duration {
-        if let Some(own) = self.point.setting(key::DEADLINE) {
+        if let Some(own) = self.point.get(key::DEADLINE) {
             return own;
         }
         let slowest =
@@ -330,7 +330,7 @@ impl Lineup {
     /// that thinks for minutes.
     pub(super) fn slow_heartbeat(&self) -> Option<Duration> {
         const BEATS_PER_CALL: u64 = 100;
-        let usual = self.point.setting(key::HEARTBEAT)?;
+        let usual = self.point.get(key::HEARTBEAT)?;
         Some(Duration::from_nanos(self.slowest_call().as_nanos() / BEATS_PER_CALL))
             .filter(|beat| *beat > usual)
     }
