@@ -195,9 +195,7 @@ impl Note {
             Self::NoEffect(operation) => {
                 Act::Other(format!("{operation:?} fails without an effect"))
             }
-            Self::Failure(text) => {
-                Act::Other(format!("fails: {}", text.lines().next().unwrap_or_default()))
-            }
+            Self::Failure(text) => Act::Fails(text.lines().next().unwrap_or_default().to_owned()),
             Self::Operation(words, _, Uncompared((number, stage))) => {
                 Act::Operation(*number, *stage, words.clone())
             }

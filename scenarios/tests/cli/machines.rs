@@ -635,3 +635,17 @@ fn the_reported_bugs_of_servers_appear() {
     desk.says(&restart, 0, "PASS");
     desk.says(&format!("{restart} vars.appendonly=no"), 10, "lost");
 }
+
+#[test]
+fn the_opening_has_the_last_lines_of_the_program_that_dies() {
+    let desk = Desk::new("machines-last-lines");
+    let machine = |name: &str, script: &str| {
+        format!("[[machine]]\nname = '{name}'\ncommand = ['/bin/sh', '-c', '{script}']\n")
+    };
+    let dying = machine("weak", "echo first; sleep 0.3; echo second; kill -ABRT $$");
+    let other = machine("sound", "sleep 0.1; echo unrelated; sleep 100");
+    desk.put("cluster.toml", format!("{dying}{other}"));
+
+    let told = desk.says("trace cluster.toml --seed 0", 0, "weak printed “first”").out;
+    assert!(!told.contains("“unrelated”"), "{told}");
+}

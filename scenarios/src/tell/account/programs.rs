@@ -35,9 +35,10 @@ impl Focus {
         if let Some(first) = own.next() {
             return Self::Operations { from: first.at, to: own.next_back().unwrap_or(first).at };
         }
-        let ends = |step: &&Step| matches!(step.line().map(|line| &line.act), Some(Act::Ends(_)));
-        let last = steps.iter().rev().filter(|_| has_program_ended).find(ends);
-        last.and_then(|step| step.node).map_or(Self::End, Self::Node)
+        // Programs also end in ways that fail nothing, as after an error of their disk.
+        let fails = |step: &&Step| matches!(step.line().map(|line| &line.act), Some(Act::Fails(_)));
+        let first = steps.iter().filter(|_| has_program_ended).find(fails);
+        first.and_then(|step| step.node).map_or(Self::End, Self::Node)
     }
 }
 
@@ -147,7 +148,8 @@ mod tests {
     #[test]
     fn of_a_program_that_ends_only_its_own_machine_is_told() {
         let mut steps = vec![prints(1, 0), loss(2, 0), prints(3, 1), loss(4, 1), prints(5, 0)];
-        steps.push(step(6, 0, Act::Ends("it died of SIGABRT".to_owned())));
+        steps.push(step(6, 1, Act::Ends("it exited with status 1".to_owned())));
+        steps.push(step(7, 0, Act::Fails("n0 died of SIGABRT".to_owned())));
 
         let focus = Focus::of(&steps, true);
         assert_eq!(

@@ -190,7 +190,9 @@ fn within(rows: &[Row<'_>], span: Range<usize>, most: usize) -> Vec<usize> {
         let is_repeated = !row.is_file_call() && !seen.insert((row.step.node, row.text()));
         let rank = match row.step.node {
             _ if row.operation().is_some() || is_repeated => continue,
-            _ if row.is_printed() || matches!(row.act(), Some(Act::Other(_) | Act::Resets(..))) => {
+            _ if row.is_printed()
+                || matches!(row.act(), Some(Act::Other(_) | Act::Fails(_) | Act::Resets(..))) =>
+            {
                 0
             }
             node if node == host || node == client => 1,

@@ -42,6 +42,8 @@ pub enum Act {
     Killed,
     /// Its first process has ended, for this reason.
     Ends(String),
+    /// It fails the run, as by a panic or a fatal signal.
+    Fails(String),
     /// A client is done with an operation. Only the kernel needs to know.
     StopsWaiting,
     /// It tells a checker of its duties. Only that needs to know.
@@ -134,6 +136,7 @@ impl Line {
             | Act::Prints(text)
             | Act::SendsPart(text, _)
             | Act::Signalled(text)
+            | Act::Fails(text)
             | Act::Ends(text) => texts.push(text),
             Act::Receives(one, other)
             | Act::Resets(one, other)
@@ -231,6 +234,7 @@ impl fmt::Display for Act {
             Self::Signalled(signal) => write!(f, "gets {signal}"),
             Self::Killed => f.write_str("died of SIGKILL"),
             Self::Ends(reason) => write!(f, "ends: {reason}"),
+            Self::Fails(reason) => write!(f, "fails: {reason}"),
             Self::StopsWaiting => f.write_str("is no longer awaited"),
             Self::ReportsDuty => f.write_str("reports on its calm phase"),
         }
