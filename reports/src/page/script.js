@@ -105,7 +105,8 @@ function unpack(element) {
   function tell() {
     for (const id of ["story", "causes"]) $(id).textContent = "";
     for (const sentence of run.story) add($("story"), "p", sentence).className = "said";
-    if (run.outage) add($("story"), "p", `At ${+(run.outage.line[0] / 1e9).toFixed(4)} s, ${run.outage.line[1]}.`).className = "said";
+    // Real programs fail among many faults, so their longest outage seldom has to do with the violation.
+    if (run.outage && !(run.is_machine && run.violations.length)) add($("story"), "p", `At ${+(run.outage.line[0] / 1e9).toFixed(4)} s, ${run.outage.line[1]}.`).className = "said";
     run.items = [];
     const item = (steps, words, className) => {
       const button = link(add($("causes"), "li", ""), words, steps.at(-1));
