@@ -5,6 +5,15 @@ use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 /// The most tables of one file that are read.
 const MOST_TABLES: usize = 100;
 
+/// A row without its outer bars, and its cells without emphasis. The parser's own cells would lack those beyond the last
+/// column, for which a table is refused.
+fn plain(row: &str) -> String {
+    let row = row.trim();
+    let row = row.strip_prefix('|').unwrap_or(row);
+    let cells = row.strip_suffix('|').unwrap_or(row).split('|');
+    cells.map(|cell| cell.trim().trim_matches(['*', '`'])).collect::<Vec<_>>().join("|")
+}
+
 /// Each table of a text. Its rows keep their line numbers: an empty row stands for each other line above them.
 pub(crate) fn tables(text: &str) -> Vec<String> {
     // Most files are no Markdown, and may be long. Below its names, a table has a line such as `|---|:-:|`.
@@ -14,19 +23,17 @@ pub(crate) fn tables(text: &str) -> Vec<String> {
         return Vec::new();
     }
 
-    let (mut tables, mut table, mut cells) = (Vec::new(), String::new(), Vec::new());
+    let (mut tables, mut table) = (Vec::new(), String::new());
     for (event, place) in Parser::new_ext(text, Options::ENABLE_TABLES).into_offset_iter() {
         match event {
             Event::Start(Tag::Table(_)) if tables.len() == MOST_TABLES => break,
             Event::Start(Tag::Table(_)) => {
                 table = "|\n".repeat(text[..place.start].matches('\n').count());
             }
-            // A name such as `a*b*c` stays as it is written, so only the emphasis of a whole cell is removed.
-            Event::Start(Tag::TableCell) => cells.push(text[place].trim().trim_matches(['*', '`'])),
-            Event::End(TagEnd::TableHead) => {
-                table += &(std::mem::take(&mut cells).join("|") + "\n|\n");
-            }
-            Event::End(TagEnd::TableRow) => table += &(std::mem::take(&mut cells).join("|") + "\n"),
+            Event::Start(Tag::TableHead) => table += &(plain(&text[place]) + "\n|\n"),
+            // Markdown takes a remark right below a table for a row.
+            Event::Start(Tag::TableRow) if !text[place.clone()].contains('|') => table += "|\n",
+            Event::Start(Tag::TableRow) => table += &(plain(&text[place]) + "\n"),
             Event::End(TagEnd::Table) => tables.push(std::mem::take(&mut table)),
             _ => {}
         }
@@ -39,6 +46,19 @@ mod tests {
     use proptest::prelude::*;
 
     use crate::formats::input::Input;
+
+    #[test]
+    fn a_cell_beyond_the_last_column_is_not_dropped() {
+        let read = |rows: &str| {
+            Input::new(&format!("| name | ms |\n|---|---|\n{rows}"))
+                .sheet(|names, _| names.len() > 1)
+        };
+        assert!(read("| a | 1 | 5 |\n").is_err());
+        assert!(
+            read("| a | 1 |\nA remark\n")
+                .is_ok_and(|sheet| sheet.is_some_and(|it| it.rows.len() == 1))
+        );
+    }
 
     proptest! {
         #![proptest_config(crate::formats::input::seeded())]
