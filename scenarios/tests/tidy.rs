@@ -392,7 +392,7 @@ fn code_of_scenarios() -> Vec<(String, String)> {
     all
 }
 
-/// The paths of settings that some code spells out: in a text, or as indices of a tree.
+/// The paths of settings that some code spells out: in a text, in a word with a value, or as indices of a tree.
 fn literal_paths(code: &str) -> Vec<String> {
     let mut found = Vec::new();
     for section in
@@ -400,7 +400,7 @@ fn literal_paths(code: &str) -> Vec<String> {
             .split(' ')
     {
         for rest in code.split(&format!("\"{section}.")).skip(1) {
-            let name = rest.split('"').next().unwrap_or_default();
+            let name = rest.split(['"', '=']).next().unwrap_or_default();
             if !name.is_empty() && name.chars().all(|c| c.is_ascii_lowercase() || "_.".contains(c))
             {
                 found.push(format!("{section}.{name}"));

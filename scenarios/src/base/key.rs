@@ -3,6 +3,7 @@
 //! A key of a section gets its schema from the field that reads it, and a test compares the two. A key at the top of a file
 //! gets its schema from its type and its comment here, unless it has no comment: then `load::schema` writes it.
 
+use std::fmt;
 use std::marker::PhantomData;
 
 use schemars::{Schema, SchemaGenerator};
@@ -36,6 +37,11 @@ impl<T: DeserializeOwned> Key<T> {
     /// The same as it is stored, or null.
     pub(crate) fn at<'a>(&self, settings: &'a Json) -> &'a Json {
         self.path.split('.').fold(settings, |table, name| &table[name])
+    }
+
+    /// The word of a command line that gives it a value, such as `workload.until=5s`.
+    pub(crate) fn word(&self, value: impl fmt::Display) -> String {
+        format!("{}={value}", self.path)
     }
 
     pub(crate) fn slot<'a>(&self, settings: &'a mut Json) -> &'a mut Json {
@@ -195,10 +201,12 @@ keys! {
     ACKS = "protocol.acks": Json;
     ANTI_ENTROPY = "protocol.anti_entropy": Duration;
     ATTACK = "protocol.attack": String;
+    AVAILABILITY = "protocol.availability": String;
     BATCH = "protocol.batch": u64;
     CLIENT_COUNT = "protocol.client.count": u64;
     CLIENTS_REACH = "protocol.clients_reach": String;
     COLLECTOR = "protocol.collector": u64;
+    COMMAND = "protocol.command": Json;
     COPIES = "protocol.copies": u64;
     DEADLINE = "protocol.deadline": Duration;
     EAGER = "protocol.eager": bool;
@@ -210,7 +218,9 @@ keys! {
     FLUSH_EVERY = "protocol.flush_every": Duration;
     FOLDER = "protocol.folder": String;
     HEARTBEAT = "protocol.heartbeat": Duration;
+    INHERIT_ENVIRONMENT = "protocol.inherit_environment": bool;
     INTERVAL = "protocol.interval": Duration;
+    ISOLATION = "protocol.isolation": String;
     JOB = "protocol.job": Json;
     KILL_PROCESS = "protocol.kill_process": String;
     KIND = "protocol.kind": Json;
@@ -234,6 +244,7 @@ keys! {
     NODES = "protocol.nodes": u64;
     ON_RESTART = "protocol.on_restart": String;
     PERIOD = "protocol.period": Duration;
+    PROBLEM = "protocol.problem": String;
     PROMOTION = "protocol.promotion": Duration;
     QUORUM = "protocol.quorum": Json;
     READ_QUORUM = "protocol.read_quorum": u64;
@@ -248,7 +259,9 @@ keys! {
     TEARING = "protocol.tearing": String;
     TIE = "protocol.tie": String;
     TIES_TO = "protocol.ties_to": Vec<Json>;
+    TIME = "protocol.time": String;
     TIMEOUT_FACTOR = "protocol.timeout_factor": Json;
+    TOPOLOGY = "protocol.topology": Json;
     TYPE = "protocol.type": String;
     VERSIONS = "protocol.versions": String;
     VIEW_CHANGE_TIMEOUT = "protocol.view_change_timeout": Duration;
@@ -257,6 +270,7 @@ keys! {
     VOTERS_VETO = "protocol.voters.veto": Vec<Json>;
     VOTERS_WEIGHTS = "protocol.voters.weights": Vec<Json>;
     VOTING_POWER = "protocol.voting_power": Vec<Json>;
+    WIRE = "protocol.wire": String;
     WITHOUT_DATA = "protocol.without_data": Vec<Json>;
     WRITE_QUORUM = "protocol.write_quorum": u64;
 

@@ -20,18 +20,18 @@ use crate::search::shrink::file_of;
 
 /// What stands in the place of the scenario's settings: the order of events replaces its delays and its
 /// faults.
-const SETTINGS: [&str; 11] = [
-    "horizon=1h",
-    "linger=0s",
-    "fault=[]",
-    "network={ latency = \"1ms\" }",
-    "clock={}",
-    "cost={}",
-    "workload.clients_at=node",
-    "workload.start=0s",
-    "sweep.over={}",
-    "sweep.exclude=[]",
-    "expect=[]",
+const SETTINGS: [(&str, &str); 11] = [
+    (key::HORIZON.path, "1h"),
+    (key::LINGER.path, "0s"),
+    (key::FAULT.path, "[]"),
+    (key::NETWORK.path, "{ latency = \"1ms\" }"),
+    (key::CLOCK.path, "{}"),
+    (key::COST.path, "{}"),
+    (key::CLIENTS_AT.path, "node"),
+    (key::START.path, "0s"),
+    (key::OVER.path, "{}"),
+    (key::EXCLUDE.path, "[]"),
+    (key::EXPECT.path, "[]"),
 ];
 
 /// Searches, says what was tried, and writes the first failing order as a scenario.
@@ -45,8 +45,8 @@ pub(crate) fn explore(
 ) -> Result<u8, Error> {
     let mut over = args.scenario.over.edits();
     let asked = asked(&args.scenario.scenario, &over, terminal)?;
-    over.set.extend(SETTINGS.map(Edit::from));
-    over.set.push(Edit::new("check", &json!(asked)));
+    over.set.extend(SETTINGS.map(|(path, value)| Edit::of_text(path, value)));
+    over.set.push(Edit::new(key::CHECK.path, &json!(asked)));
     let (scenario, point) = super::one(&args.scenario.scenario, &over, None, terminal)?;
     super::machines::refuse("explore", std::slice::from_ref(&point), &scenario.reference)?;
     if let Some(out) = &args.out {
@@ -221,8 +221,15 @@ fn document(found: &ExploredFailure, protocol: &str, code: u8) -> Json {
 }
 
 /// Keys that have no meaning for one order of events.
-const OF_TIMES: [&str; 7] =
-    ["gst", "delta", "liveness_timeout", "recovery", "clock", "cost", "fault"];
+const OF_TIMES: [&str; 7] = [
+    key::GST.path,
+    key::DELTA.path,
+    key::LIVENESS_TIMEOUT.path,
+    key::RECOVERY.path,
+    key::CLOCK.path,
+    key::COST.path,
+    key::FAULT.path,
+];
 
 /// The scenario that follows a failing order, and expects what it shows.
 fn written(point: &Point, seed: u64, failure: &Failure, bounds: &Bounds) -> String {
@@ -231,8 +238,8 @@ fn written(point: &Point, seed: u64, failure: &Failure, bounds: &Bounds) -> Stri
         root.retain(|key, _| !OF_TIMES.contains(&key.as_str()));
     }
     let name = clean(&point.scenario);
-    root["name"] = json!(format!("{name}-order"));
-    root["order"] = json!(failure.order);
+    root[key::NAME.path] = json!(format!("{name}-order"));
+    root[key::ORDER.path] = json!(failure.order);
     root[key::SWEEP.path] = json!({ "seeds": format!("{seed}..={seed}") });
     let property = &failure.property;
     root[key::EXPECT.path] = match property.as_str() {

@@ -11,8 +11,8 @@ use crate::arguments::Format;
 use crate::arguments::maelstrom::{Concurrency, Distribution, MODELS, Test};
 use crate::base::diagnostic::{clean, quoted};
 use crate::base::error::Error;
-use crate::base::registry;
 use crate::base::terminal::{Terminal, Volume};
+use crate::base::{key, registry};
 use crate::load::program::PROGRAM;
 
 /// The kinds from which Jepsen draws (`partition-specs` in `nemesis/combined.clj`). They take turns, if there are more than
@@ -66,29 +66,29 @@ fn written_out(test: &Test, command: &[String], is_virtual: bool) -> Vec<String>
     let limit = millis(test.time_limit);
     let mut words = vec![
         PROGRAM.to_owned(),
-        format!("protocol.command={}", json!(command)),
-        format!("protocol.problem={}", test.workload),
-        "protocol.wire=maelstrom".to_owned(),
-        "protocol.inherit_environment=true".to_owned(),
+        key::COMMAND.word(json!(command)),
+        key::PROBLEM.word(&test.workload),
+        key::WIRE.word("maelstrom"),
+        key::INHERIT_ENVIRONMENT.word(true),
     ];
-    words.extend((!is_virtual).then(|| "protocol.time=real".to_owned()));
-    words.extend(test.topology.iter().map(|it| format!("protocol.topology={it}")));
-    words.extend(test.availability.iter().map(|it| format!("protocol.availability={it}")));
+    words.extend((!is_virtual).then(|| key::TIME.word("real")));
+    words.extend(test.topology.iter().map(|it| key::TOPOLOGY.word(it)));
+    words.extend(test.availability.iter().map(|it| key::AVAILABILITY.word(it)));
     let strongest =
         MODELS.iter().rfind(|model| test.consistency_models.iter().any(|it| it == *model));
-    words.extend(strongest.map(|it| format!("protocol.isolation={it}")));
+    words.extend(strongest.map(|it| key::ISOLATION.word(it)));
     words.extend([
         format!("nodes={nodes}"),
         format!("clients={clients}"),
         if test.rate == 0.0 {
-            "workload.requests=0".to_owned()
+            key::REQUESTS.word(0)
         } else {
             format!("rate={}/s", millis(test.rate) as f64 / 1e3)
         },
-        format!("workload.until={}", time(limit)),
+        key::UNTIL.word(time(limit)),
     ]);
     if test.workload == "lin-kv" {
-        words.push("workload.compare_and_sets=50%".to_owned());
+        words.push(key::COMPARE_AND_SETS.word("50%"));
     }
     let mean = u64::from(test.latency);
     match test.latency_dist {
@@ -98,14 +98,14 @@ fn written_out(test: &Test, command: &[String], is_virtual: bool) -> Vec<String>
         Distribution::Uniform => words.push(format!("latency=0ms..{}ms", 2 * mean)),
         Distribution::Exponential => words.extend([
             "--set".to_owned(),
-            format!("network.latency={{dist=\"exponential\",mean=\"{mean}ms\"}}"),
+            key::LATENCY.word(format!("{{dist=\"exponential\",mean=\"{mean}ms\"}}")),
         ]),
     }
     if test.latency_dist == Distribution::Constant {
-        words.push("network.fifo=true".to_owned());
+        words.push(key::FIFO.word(true));
     }
     // The final reads then come 10 s after the last request.
-    words.extend(["liveness_timeout=9s".to_owned(), "linger=0ms".to_owned()]);
+    words.extend([key::LIVENESS_TIMEOUT.word("9s"), key::LINGER.word("0ms")]);
     if !test.nemesis.is_empty() && nodes > 1 {
         // At least one partition fits into the time of the requests.
         let each = millis(test.nemesis_interval).min(limit / 2).max(2);
@@ -123,7 +123,7 @@ fn written_out(test: &Test, command: &[String], is_virtual: bool) -> Vec<String>
             .map(time);
             faults.push(format!("{{kind=\"partition\",{kind},at=\"{at}\",for=\"{short}..{long}\",every=\"{every}\",until=\"{until}\"}}"));
         }
-        words.extend(["--set".to_owned(), format!("fault=[{}]", faults.join(","))]);
+        words.extend(["--set".to_owned(), key::FAULT.word(format!("[{}]", faults.join(",")))]);
     }
     words.extend(["--seeds".to_owned(), format!("0..{}", test.test_count)]);
     words.extend(test.no_figures.then(|| "--no-figures".to_owned()));

@@ -1,5 +1,6 @@
 //! The resource that limits throughput, and the peaks of curves.
 
+use crate::base::key;
 use records::aggregate::Aggregate;
 use reports::stats::CensoredSample;
 use serde::Serialize;
@@ -74,9 +75,7 @@ pub(crate) struct LimitingTimeout {
 impl LimitingTimeout {
     fn of(point: &Point, change: TimeoutChange) -> Self {
         let setting = match change {
-            TimeoutChange::PatientClients => {
-                format!("workload.timeout={}", point.simulation.workload().timeout)
-            }
+            TimeoutChange::PatientClients => key::TIMEOUT.word(point.simulation.workload().timeout),
             TimeoutChange::Longer | TimeoutChange::Shorter => timeout_settings(point),
         };
         Self { setting, is_too_long: change == TimeoutChange::Shorter }

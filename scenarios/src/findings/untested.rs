@@ -1,5 +1,6 @@
 //! The events that a use case requires for an answer, and that did not occur.
 
+use crate::base::key;
 use records::aggregate::Aggregate;
 use sim_core::time::Duration;
 
@@ -58,7 +59,7 @@ fn missed(requirement: &Requirement, point: &Point, aggregate: &Aggregate) -> Op
     let load_ends = point.simulation.workload().until.unwrap_or(point.simulation.setup().horizon);
     // Requests must still come after the event, or nothing would show its effect.
     let enough = Duration::from_nanos(lasts.as_nanos() / 2) + lasts;
-    untested.setting = untested.setting.or_else(|| Some(format!("workload.until={}", lasts * 2)));
+    untested.setting = untested.setting.or_else(|| Some(key::UNTIL.word(lasts * 2)));
     // A violation after the event has shown that effect, whatever the load.
     let is_shown = aggregate.properties.values().any(|it| it.broken > 0)
         && lasts < point.simulation.setup().horizon;

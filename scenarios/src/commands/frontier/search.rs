@@ -37,7 +37,8 @@ const ATTACKS: [&str; 9] = [
 ];
 
 /// What takes the place of the scenario's own faults, sweep and expectations.
-const SETTINGS: [&str; 3] = ["sweep.over={}", "sweep.exclude=[]", "expect=[]"];
+const SETTINGS: [(&str, &str); 3] =
+    [(key::OVER.path, "{}"), (key::EXCLUDE.path, "[]"), (key::EXPECT.path, "[]")];
 
 /// The two settings that count faulty nodes: they are no keys of a scenario.
 const LIARS: &str = "liars";
@@ -275,7 +276,8 @@ impl<'a> Search<'a> {
 /// The first point of the scenario with these settings. It expects only that its runs pass.
 fn load(args: &FrontierArgs, laid: &Edits, settings: &[Edit]) -> Result<Scenario, Error> {
     let mut edits = laid.clone();
-    edits.set.extend(SETTINGS.map(Edit::from).into_iter().chain(settings.iter().cloned()));
+    edits.set.extend(SETTINGS.map(|(path, value)| Edit::of_text(path, value)));
+    edits.set.extend_from_slice(settings);
     let mut scenario = open_one(&args.scenario.scenario, &edits, false)?;
     scenario.points.truncate(1);
     // A frontier is about guarantees alone.
