@@ -120,7 +120,7 @@ function unpack(element) {
     }
     else for (const it of run.main)
       item(stepsOf(it), `${seconds(run.at[it.asked])} s ${short(run.steps.lane[it.asked])}: ${result(it)}`, it.cited ? "cited" : "");
-    $("listed").textContent = hasMessages() ? "The messages that led to it" : run.main[0]?.cited ? "The operations that show it" : "The last operations";
+    $("listed").textContent = hasMessages() ? "The messages that led to it" : run.main[0]?.cited ? "The operations that show it" : "The last operations, by their start";
     $("caused").hidden = !run.items.length;
     $("packets").parentElement.hidden = $("of-machines").hidden = !run.is_machine;
     $("filter").parentElement.hidden = $("of-messages").hidden = !hasMessages();

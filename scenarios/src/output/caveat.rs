@@ -18,7 +18,7 @@ fn prefix(scenario: &str) -> String {
 }
 
 pub(crate) const INSTANT_COMPUTING: &str =
-    "Computing takes no time, so boots and recoveries are too short.";
+    "Computing takes no time here, so real boots and recoveries last longer.";
 
 /// What each chart of these points must say, if some run real programs.
 pub(crate) fn of_programs(points: &[Point]) -> Option<&'static str> {

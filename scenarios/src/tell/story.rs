@@ -475,6 +475,15 @@ mod tests {
     }
 
     #[test]
+    fn a_busy_neighbour_does_not_hide_the_last_calls_of_a_node_that_goes_down() {
+        let busy = |at| Step { node: Some(NodeId(1)), ..write(&format!("/busy{at}"), 0) };
+        let mut steps = vec![write("/log", 0)];
+        steps.extend((0..100).map(busy));
+        steps.push(step(0, StepKind::Fault, crash(0)));
+        assert_eq!(told(&steps)[0], "n0  writes to /log 4096 bytes at 0");
+    }
+
+    #[test]
     fn a_story_follows_the_cited_operations_and_not_the_moment_of_detection() {
         let operation = |number, stage, words: &str| {
             let line = Act::Operation(number, stage, words.to_owned()).into();

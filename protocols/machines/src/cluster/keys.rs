@@ -15,7 +15,7 @@ use super::words::{Command, Scalar};
 use crate::config::{FileSystem, Tearing};
 use crate::job::keys::{Agent, Answer, JobKeys, Tool};
 
-const CAVEAT: &str = "Computing takes no time, so boots and recoveries are too short.";
+const CAVEAT: &str = "Computing takes no time here, so real boots and recoveries last longer.";
 
 /// Settings of machines that execute real programs.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]

@@ -76,6 +76,9 @@ fn add_verdict(point: &Point, outcome: &Outcome, mark: &str, screen: &mut Screen
                 && is_found_afterwards(&[], &breach.witness, breach.at)
             {
                 true => String::new(),
+                // Of real programs only the outside is seen, so the cause may be much earlier.
+                false if point.simulation.programs().is_some() =>
+                    format!(", as noticed after {}", spoken(breach.at.as_millis_f64())),
                 false => format!(" after {}", spoken(breach.at.as_millis_f64())),
             },
             shortened(&clean(&with_short_times(&with_options(

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use sim_core::injected::Effect;
 use sim_core::machine::{Act, Stage};
 use sim_core::trace::StepKind;
 
@@ -18,6 +19,9 @@ pub(super) const MOST_ROWS: usize = 70;
 const LAST_MESSAGES: usize = 12;
 pub(super) const LAST_FILE_CALLS: usize = 12;
 const LAST_PRINTED_LINES: usize = 6;
+
+/// So many calls on files of each node that a fault takes down are shown in any case.
+const LAST_OF_VICTIM: usize = 3;
 
 /// So many calls on files and printed lines of a node follow what a fault has done to it, and a call that has failed.
 const FIRST_AFTER_EFFECT: usize = 6;
@@ -166,7 +170,16 @@ fn last_of_each_sort(rows: &[Row<'_>], span: Range<usize>, with_calls: bool) -> 
 /// What leads up to each fault. `has_calls` says for which faults that includes the calls on files.
 fn before_faults<'a>(rows: &[Row<'a>], has_calls: fn(&Row<'a>) -> bool) -> Vec<usize> {
     let faults = (0..rows.len()).filter(|at| rows[*at].step.kind == StepKind::Fault);
-    faults.flat_map(|at| last_of_each_sort(rows, 0..at, has_calls(&rows[at]))).collect()
+    let mut places = Vec::new();
+    for fault in faults {
+        places.extend(last_of_each_sort(rows, 0..fault, has_calls(&rows[fault])));
+        // The calls of busier nodes, or an earlier fault, must not hide what a node was writing when it went down.
+        for node in rows[fault].step.hits(Effect::Down).into_iter().flat_map(|nodes| nodes.iter()) {
+            let is_own = |at: &usize| rows[*at].step.node == Some(node) && rows[*at].is_file_call();
+            places.extend((0..fault).rev().filter(is_own).take(LAST_OF_VICTIM));
+        }
+    }
+    places
 }
 
 /// How each node that a fault has harmed begins to recover.
