@@ -140,7 +140,7 @@ impl Writer {
         let mean = if complete { metric_mean(metric, &values) } else { None };
         let (value, interval) = (mean.map(|mean| mean.value), mean.map(|mean| mean.interval));
         let method = mean.map_or("", |mean| mean.method);
-        self.row([metric, "mean"], samples, value, interval, method)?;
+        self.row(metric, "mean", samples, value, interval, method)?;
         for (stat, q) in PERCENTILES {
             let found = if complete {
                 percentile_with_interval(censored.ended(), q)
@@ -152,7 +152,7 @@ impl Writer {
                 self.refuse(point, metric, stat, too_few);
             }
             let (value, interval) = found.ok().unzip();
-            self.row([metric, stat], samples, value.flatten(), interval, "order-statistic")?;
+            self.row(metric, stat, samples, value.flatten(), interval, "order-statistic")?;
         }
         if has_twin {
             self.rate(metric, "rate_censored", censored.censored())?;
@@ -168,13 +168,14 @@ impl Writer {
     }
 
     fn rate(&mut self, metric: &str, stat: &str, rate: Proportion) -> io::Result<()> {
-        self.row([metric, stat], rate.total, rate.share(), rate.interval(), "clopper-pearson")
+        self.row(metric, stat, rate.total, rate.share(), rate.interval(), "clopper-pearson")
     }
 
     /// Writes a statistic of a metric, with the number of runs that have it.
     fn row(
         &mut self,
-        [metric, stat]: [&str; 2],
+        metric: &str,
+        stat: &str,
         samples: u64,
         value: Option<f64>,
         interval: Option<Interval>,

@@ -7,10 +7,11 @@ use problems::problem::kv::Kv;
 use problems::problem::rumour::Rumour;
 use records::secrets::{self, Masking};
 use sim_core::coverage::CoverageMark;
+use sim_core::coverage::MarkCount;
 use sim_core::fault::Fault;
 use sim_core::gauge::{Measure, Metric};
 use sim_core::meaning::Column;
-use sim_core::outcome::{FaultEvent, Judgement, Outcome, Verdict};
+use sim_core::outcome::{FaultEvent, Judgement, Measurement, Outcome, Verdict};
 use sim_core::problem::Problem as _;
 use sim_core::protocol::Contract;
 use sim_core::settings::{ConfigError, Settings, SettingsError};
@@ -192,7 +193,8 @@ impl Program {
             logs::keep(self, outcome.seed, masked.collect());
         }
         let count = |mark: &CoverageMark| {
-            (mark.name, run.marks.get(&mark.name.to_owned()).copied().unwrap_or(0))
+            let count = run.marks.get(&mark.name.to_owned()).copied().unwrap_or(0);
+            MarkCount { name: mark.name, count }
         };
         outcome.marks = self.entry.marks.iter().map(count).collect();
         let usual = self.entry.metrics.len() - self.config.metrics.len();
@@ -200,9 +202,11 @@ impl Program {
             run.metrics.get(&metric.name.to_owned()).map_or(Measure::None, |it| Measure::Value(*it))
         };
         if outcome.gauges.len() >= usual {
-            outcome
-                .gauges
-                .splice(usual..usual, self.entry.metrics[usual..].iter().map(|it| (it, value(it))));
+            let own = self.entry.metrics[usual..].iter();
+            outcome.gauges.splice(
+                usual..usual,
+                own.map(|metric| Measurement { metric, measure: value(metric) }),
+            );
         }
         observed
     }

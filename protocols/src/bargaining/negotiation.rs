@@ -91,7 +91,8 @@ where
 /// A lie in place of an outcome that was named in a round: one of the outcomes around, or one that
 /// there is not; or a later round. `None` for lies about clocks and others, of which nothing is said.
 pub(crate) fn lie(
-    (round, outcome): (u32, usize),
+    round: u32,
+    outcome: usize,
     lie: Lie,
     forger: &mut Forger<'_>,
 ) -> Option<(u32, usize)> {

@@ -256,6 +256,6 @@ fn fetches_and_passes(experiment: &Experiment<Ordered<Jolteon>>) {
     for seed in 0..4 {
         let run = experiment.run(seed);
         assert_eq!(run.verdict, Verdict::Pass, "{}", run.reason);
-        assert!(run.marks.iter().any(|(mark, count)| *mark == "batch_fetched" && *count > 0));
+        assert!(run.marks.iter().any(|it| it.name == "batch_fetched" && it.count > 0));
     }
 }

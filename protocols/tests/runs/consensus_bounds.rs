@@ -75,8 +75,8 @@ fn no_schedule_brings_two_records_about() {
                 assert!(!is_bad, "{profile:?}, seed {seed}: {run:?}");
                 let is_stalled = run.verdict == Verdict::Stalled && run.assumptions_held;
                 assert!(!is_stalled, "{profile:?}, seed {seed}: {run:?}");
-                for (mark, count) in run.marks {
-                    *reached.entry(mark).or_default() += count;
+                for mark in run.marks {
+                    *reached.entry(mark.name).or_default() += mark.count;
                 }
             }
         }
@@ -91,7 +91,7 @@ fn a_run_went_through_as_many_rounds_as_were_not_enough_and_one_more() {
     let mut most = 0.0_f64;
     for seed in 0..40 {
         let run = divided(5, hard_to_please(Refinement::DropLast)).run(seed);
-        let refined = run.marks.iter().find(|(mark, _)| *mark == "refined").expect("a mark").1;
+        let refined = run.marks.iter().find(|it| it.name == "refined").expect("a mark").count;
         assert_eq!(run.metrics.rounds_count, Measure::Value(refined as f64 + 1.0), "seed {seed}");
         most = most.max(refined as f64 + 1.0);
     }
@@ -125,7 +125,7 @@ fn whoever_cannot_read_its_disk_gives_up_rather_than_say_otherwise() {
     for seed in 0..40 {
         let run = builder.run(seed);
         assert_ne!(run.verdict, Verdict::Unsafe, "seed {seed}: {run:?}");
-        blind += run.marks.iter().find(|(mark, _)| *mark == "blind").expect("a mark").1;
+        blind += run.marks.iter().find(|it| it.name == "blind").expect("a mark").count;
     }
     assert!(blind > 10, "{blind} of 40 found their disks damaged");
 }

@@ -115,8 +115,8 @@ fn a_replica_that_stays_down_is_not_waited_for() {
 
 /// What the problem measured.
 fn gauge(run: &Outcome, name: &str) -> Measure {
-    let found = run.gauges.iter().find(|(metric, _)| metric.name == name);
-    found.expect("a metric of the problem").1
+    let found = run.gauges.iter().find(|it| it.metric.name == name);
+    found.expect("a metric of the problem").measure
 }
 
 #[test]

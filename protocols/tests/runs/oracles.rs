@@ -93,7 +93,7 @@ fn epaxos_takes_one_round_trip_on_the_fast_path_and_two_on_the_slow_path() {
         experiment.workload.rate = Some(Rate::per_second(50));
         experiment.load = Load { keys, reads: Ratio::NEVER, ..Load::default() };
         let run = experiment.run(1);
-        let latencies: Vec<Duration> = run.latencies.iter().map(|(_, latency)| *latency).collect();
+        let latencies: Vec<Duration> = run.latencies.iter().map(|it| it.lasted).collect();
         (latencies, run.metrics.fast_path_ratio)
     };
     assert_eq!(run(16_384), (vec![ms(60); 2], Measure::Value(1.0)));
@@ -129,8 +129,7 @@ fn queue(service: Latency, rate: u64, customers: u32) -> (Outcome, Vec<f64>) {
     experiment.workload.requests = Some(customers);
     let run = experiment.run(1);
     assert_eq!(run.verdict, Verdict::Pass, "{}", run.reason);
-    let mut times: Vec<f64> =
-        run.latencies.iter().map(|(_, latency)| latency.as_millis_f64()).collect();
+    let mut times: Vec<f64> = run.latencies.iter().map(|it| it.lasted.as_millis_f64()).collect();
     times.sort_by(f64::total_cmp);
     (run, times)
 }

@@ -71,7 +71,7 @@ fn a_request_is_committed_after_three_delays_and_answered_after_five() {
     assert_eq!(run.metrics.decide_mean_ms, Measure::Value(5.0));
     assert_eq!(run.metrics.decide_max_ms, Measure::Value(5.0));
     let (run, trace) = quiet(4).trace(1);
-    let starts: Vec<_> = run.latencies.iter().map(|(start, _)| *start).collect();
+    let starts: Vec<_> = run.latencies.iter().map(|it| it.start).collect();
     let committed = trace
         .steps
         .iter()

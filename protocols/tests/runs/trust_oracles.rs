@@ -50,8 +50,8 @@ fn company(attack: Attack, through: u32) -> Experiment<SecureMessaging> {
 
 fn measure(run: &Outcome, name: &str) -> f64 {
     assert!(Trust::METRICS.iter().any(|metric| metric.name == name), "no metric {name}");
-    let found = run.gauges.iter().find(|(metric, _)| metric.name == name);
-    match found.map(|(_, measure)| *measure) {
+    let found = run.gauges.iter().find(|it| it.metric.name == name);
+    match found.map(|it| it.measure) {
         Some(Measure::Value(value)) => value,
         other => panic!("{name} is {other:?}"),
     }

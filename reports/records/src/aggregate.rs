@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use sim_core::checker::Class;
+use sim_core::coverage::MarkCount;
 use sim_core::fault::{FaultKind, When};
 use sim_core::meaning::Described;
 use sim_core::outcome::{
@@ -276,8 +277,8 @@ impl Aggregate {
         for (kind, bitten) in &mut self.kinds {
             *bitten += u64::from(witnessed(outcome, setup, *kind).is_some_and(|count| count > 0));
         }
-        for (mark, count) in &outcome.marks {
-            let reached = self.marks.entry(*mark).or_default();
+        for MarkCount { name, count } in &outcome.marks {
+            let reached = self.marks.entry(*name).or_default();
             reached.runs += u64::from(*count > 0);
             reached.open += u64::from(*count == 0 && outcome.is_cut);
             reached.times += count;

@@ -14,6 +14,7 @@ use base64::Engine as _;
 use base64::alphabet::URL_SAFE;
 use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
 use sim_core::checker::Class;
+use sim_core::coverage::MarkCount;
 use sim_core::gauge::CurvePoint;
 use sim_core::id::NodeId;
 use sim_core::injected::Injected;
@@ -21,8 +22,8 @@ use sim_core::meaning::Described;
 use sim_core::meaning::steady;
 use sim_core::outcome::TimerUse;
 use sim_core::outcome::{
-    Bucket, FaultEvent, Judgement, Measure, Metric, Metrics, OutOfUse, Outcome, PropertyOutcome,
-    RegionRequests, Unjudged, Verdict, ViolationEvent,
+    Bucket, FaultEvent, Judgement, Measure, Measurement, Metric, Metrics, OutOfUse, Outcome,
+    PropertyOutcome, RegionRequests, Unjudged, Verdict, ViolationEvent, Waited,
 };
 use sim_core::places::place_metrics;
 use sim_core::setup::Setup;
@@ -64,13 +65,13 @@ pub fn encode(outcome: &Outcome, setup: &Setup) -> String {
         out.number(strike.changed);
     }
     out.number(outcome.marks.len() as u64);
-    for (mark, count) in &outcome.marks {
-        out.text(mark);
-        out.number(*count);
+    for mark in &outcome.marks {
+        out.text(mark.name);
+        out.number(mark.count);
     }
     out.number(outcome.gauges.len() as u64);
-    for (_, measure) in &outcome.gauges {
-        out.measure(*measure);
+    for gauge in &outcome.gauges {
+        out.measure(gauge.measure);
     }
     out.curves(&outcome.curves);
     out.number(u64::from(outcome.has_leader));
@@ -118,7 +119,8 @@ pub fn decode(word: &str, setup: &Setup, gauges: &'static [Metric]) -> Option<Ou
         let ended = has_ended.then_some(from.time()?);
         Some(FaultEvent { fault, at, ended, injected: Injected::Unknown, changed: from.number()? })
     })?;
-    let marks = from.list(|from| Some((interned(&from.text()?), from.number()?)))?;
+    let marks =
+        from.list(|from| Some(MarkCount { name: interned(&from.text()?), count: from.number()? }))?;
     let measured = from.list(Reader::measure)?;
     let places = place_metrics(setup);
     let mut gauges = stored(gauges, measured.len().saturating_sub(places.len()));
@@ -126,7 +128,8 @@ pub fn decode(word: &str, setup: &Setup, gauges: &'static [Metric]) -> Option<Ou
     if measured.len() > gauges.len() {
         return None;
     }
-    let gauges = gauges.into_iter().zip(measured).collect();
+    let gauges = gauges.into_iter().zip(measured);
+    let gauges = gauges.map(|(metric, measure)| Measurement { metric, measure }).collect();
     let curves = from.curves()?;
     let has_leader = from.flag()?;
     let ended = from.time()?;
@@ -314,12 +317,10 @@ impl Writer {
     }
 
     /// Slice by slice, the buckets ascending, each by its distance from the one before it.
-    fn latencies(&mut self, latencies: &[(Time, Duration)], slice_ns: u64) {
+    fn latencies(&mut self, latencies: &[Waited], slice_ns: u64) {
         let mut places: Vec<(usize, u64)> = latencies
             .iter()
-            .map(|(start, latency)| {
-                (slice_at(*start, slice_ns), Histogram::index(latency.as_nanos()))
-            })
+            .map(|it| (slice_at(it.start, slice_ns), Histogram::index(it.lasted.as_nanos())))
             .collect();
         places.sort_unstable();
         let slices = places.chunk_by(|(one, _), (next, _)| one == next);
@@ -476,7 +477,7 @@ impl Reader<'_> {
         Some(rows.into_iter().flatten().collect())
     }
 
-    fn latencies(&mut self, slice_ns: u64) -> Option<Vec<(Time, Duration)>> {
+    fn latencies(&mut self, slice_ns: u64) -> Option<Vec<Waited>> {
         let (mut latencies, mut slice) = (Vec::new(), 0_u64);
         for _ in 0..self.number()? {
             slice = slice.checked_add(self.number()?)?;
@@ -484,7 +485,10 @@ impl Reader<'_> {
             let mut bucket = 0_u64;
             for _ in 0..self.number()? {
                 bucket = bucket.checked_add(self.number()?)?;
-                latencies.push((start, Duration::from_nanos(Histogram::least(bucket)?)));
+                latencies.push(Waited {
+                    start,
+                    lasted: Duration::from_nanos(Histogram::least(bucket)?),
+                });
             }
         }
         Some(latencies)

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::outcome::{Outcome, RegionRequests};
+use sim_core::outcome::{Outcome, RegionRequests, Waited};
 use sim_core::time::{Duration, Time};
 use sim_core::workload::Workload;
 
@@ -85,7 +85,7 @@ impl Service {
         for RegionRequests { region, in_time, late, open, refused } in &outcome.requests {
             let tallies = self.regions.entry(region.clone()).or_default();
             for (tally, requests) in tallies.iter_mut().zip([in_time, late, open, refused]) {
-                for (start, waited) in requests {
+                for Waited { start, lasted: waited } in requests {
                     let bin = (Histogram::index(waited.as_nanos()) >> COARSE) as u32;
                     tally.add(
                         bin * SLICES + slice_at(*start, slice_ns).saturating_sub(slices) as u32,
@@ -105,8 +105,7 @@ impl Service {
         // A shard stores rounded times, and must give the same table.
         let rounded =
             |waited: &Duration| Histogram::least(Histogram::index(waited.as_nanos())).unwrap_or(0);
-        let served: u128 =
-            requests.in_time.iter().map(|(_, waited)| u128::from(rounded(waited))).sum();
+        let served: u128 = requests.in_time.iter().map(|it| u128::from(rounded(&it.lasted))).sum();
         let pace = think.as_nanos() + (served / requests.in_time.len().max(1) as u128) as u64;
         if pace == 0 {
             return;
@@ -115,10 +114,10 @@ impl Service {
         let last =
             until.map_or(Outcome::BUCKETS - 1, |until| slice_at(Time::ZERO + until, slice_ns));
         let withheld = self.withheld.entry(requests.region.clone()).or_default();
-        for (start, waited) in
+        for Waited { start, lasted } in
             [&requests.late, &requests.open, &requests.refused].into_iter().flatten()
         {
-            let (first, all) = (slice_at(*start, slice_ns), rounded(waited) / pace);
+            let (first, all) = (slice_at(*start, slice_ns), rounded(lasted) / pace);
             let mut charged = 0;
             for slice in first..=last {
                 let due = all.min((slice + 1 - first) as u64 * slice_ns / pace);
@@ -300,7 +299,10 @@ mod tests {
         {
             let latency = latency(slice, turn);
             let list = if latency.is_some() { &mut own.in_time } else { &mut own.open };
-            list.push((Time::from_nanos(slice), Duration::from_millis(latency.unwrap_or(5_000))));
+            list.push(Waited {
+                start: Time::from_nanos(slice),
+                lasted: Duration::from_millis(latency.unwrap_or(5_000)),
+            });
         }
         let mut service = Service::default();
         service.add(&Outcome { requests: vec![own], ..Outcome::panicked(0, String::new()) }, 1);
@@ -335,8 +337,11 @@ mod tests {
 
     #[test]
     fn pooled_median_ranks_unserved_requests_last() {
-        let waits = |millis: &[u64]| -> Vec<(Time, Duration)> {
-            millis.iter().map(|it| (Time::ZERO, Duration::from_millis(*it))).collect()
+        let waits = |millis: &[u64]| -> Vec<Waited> {
+            millis
+                .iter()
+                .map(|it| Waited { start: Time::ZERO, lasted: Duration::from_millis(*it) })
+                .collect()
         };
         let pooled = |refused: &[u64]| {
             let [mut east, mut west] = ["east", "west"]

@@ -120,14 +120,13 @@ impl Timeline {
         let covered = starts.map(|start| ended.saturating_sub(start).min(slice_ns));
         self.covered.add(covered, slice_ns);
         let mut latencies = outcome.latencies.iter().peekable();
-        while let Some((start, _)) = latencies.peek() {
+        while let Some(first) = latencies.peek() {
             // Neighbours mostly share their slice, which is then looked up once.
-            let index = slice_at(*start, slice_ns);
+            let index = slice_at(first.start, slice_ns);
             let slice = &mut self.slice(index.saturating_sub(slices)).latencies;
-            while let Some((_, latency)) = latencies.next_if(|it| slice_at(it.0, slice_ns) == index)
-            {
-                all.record(latency.as_nanos());
-                slice.record(latency.as_nanos());
+            while let Some(waited) = latencies.next_if(|it| slice_at(it.start, slice_ns) == index) {
+                all.record(waited.lasted.as_nanos());
+                slice.record(waited.lasted.as_nanos());
             }
         }
     }

@@ -59,7 +59,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     }
     let ids = tables.timeline.iter().map(|row| row.point_id.as_str());
     let points = among(&tables.runs, ids, "timeline.csv has no point of runs.csv")?;
-    each_point(tables, (CHART.name, points), |of| {
+    each_point(tables, CHART.name, points, |of| {
         let view = View::of(tables, of);
         if view.slices.iter().all(|slice| slice.due_count == 0) {
             let reason =

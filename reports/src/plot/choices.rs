@@ -88,7 +88,7 @@ struct View<'a> {
 
 fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     let points = with_curve(tables, MEAN)?;
-    each_point(tables, (CHART.name, points), |of| Ok(View::of(tables, of).picture()?))
+    each_point(tables, CHART.name, points, |of| Ok(View::of(tables, of).picture()?))
 }
 
 /// The mean over the runs, exact where all are equal; `None` without any.

@@ -282,7 +282,7 @@ impl<'s, 'a> Panel<'s, 'a> {
 
     /// Notes the name of a curve that ends there.
     pub(super) fn name(&mut self, end: (f64, f64), color: RGBColor, name: impl Into<String>) {
-        self.remark(end, color, (name.into(), String::new()));
+        self.remark(end, color, name.into(), String::new());
     }
 
     /// The same with what is said below the name.
@@ -290,7 +290,8 @@ impl<'s, 'a> Panel<'s, 'a> {
         &mut self,
         end: (f64, f64),
         color: RGBColor,
-        (name, remark): (String, String),
+        name: String,
+        remark: String,
     ) {
         self.names.push(EndLabel { end: self.pixel(end), color, name, remark, sample: None });
     }

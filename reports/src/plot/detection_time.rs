@@ -74,7 +74,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
              e/(e − 1), the expected time to first detection with random probing in a large group.",
             counts(all.iter().map(|one| one.sample.len() as u64)),
         ),
-        slice: distribution::slice(all, ["periods", "noticed_count"]),
+        slice: distribution::slice(all, "periods", "noticed_count"),
     };
     // The axis begins at the crash.
     let x = Scale::linear(0.0, durations(all).fold(LIMIT, f64::max).ceil(), 10);

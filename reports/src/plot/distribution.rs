@@ -147,7 +147,7 @@ fn outline(sample: &CensoredSample) -> [Vec<(f64, f64)>; 3] {
 }
 
 /// The steps of the curves as CSV, with these names for the duration and for how many had ended.
-pub(super) fn slice(all: &[Distribution<'_>], [duration, ended]: [&str; 2]) -> String {
+pub(super) fn slice(all: &[Distribution<'_>], duration: &str, ended: &str) -> String {
     let header = ["point_id", "series", duration, ended, "runs_count", "share", "ci_lo", "ci_hi"];
     let mut csv = CsvText::new(&header);
     for one in all {

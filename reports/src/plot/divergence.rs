@@ -126,7 +126,7 @@ fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     let heads = heads + panels * above;
     let fixed = Y_NAME + heads + (panels - 1.0) * GAP + X_LABELS;
     let names = [CHART.name, "Divergence of replicas"];
-    let told = told(&views, (&shown.note(), tables.frame()));
+    let told = told(&views, &shown.note(), tables.frame());
     let height = told.fitted(fixed, [panels * PANEL, panels * 30.0]);
     let picture = told.picture(names, fixed + height, |sheet| {
         paint(sheet, &views, (&x, &y), [right, above, height / panels])
@@ -141,7 +141,7 @@ fn are_alike(one: &[&FaultRow], other: &[&FaultRow]) -> bool {
     one.iter().map(told).eq(other.iter().map(told))
 }
 
-fn told(views: &[View<'_>], (note, frame): (&str, crate::size::Frame)) -> Told {
+fn told(views: &[View<'_>], note: &str, frame: crate::size::Frame) -> Told {
     let told: Vec<String> =
         views.iter().map(|view| format!("{}: {}", view.name, view.remark())).collect();
     let named = views.iter().filter(|view| !view.named_above).map(|view| &view.faults);

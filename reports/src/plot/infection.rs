@@ -50,7 +50,7 @@ struct View<'a> {
 fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     let points = with_curve(tables, CURVE)?;
     let curves = fan::curves(tables, CURVE);
-    each_point(tables, (CHART.name, points), |of| {
+    each_point(tables, CHART.name, points, |of| {
         let param =
             |name: &str| tables.runs.param(name).map(|index| of.point.params[index].clone());
         let runs = &curves[of.point.id.as_str()];

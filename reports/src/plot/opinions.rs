@@ -71,7 +71,7 @@ fn by_node<'a>(tables: &'a Tables, curve: &str, run: u64) -> BTreeMap<&'a str, S
 
 fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     let points = with_curve(tables, CURVE)?;
-    each_point(tables, (CHART.name, points), |of| Ok(View::of(tables, of).picture()?))
+    each_point(tables, CHART.name, points, |of| Ok(View::of(tables, of).picture()?))
 }
 
 impl<'a> View<'a> {

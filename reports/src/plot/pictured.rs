@@ -30,7 +30,8 @@ pub(crate) fn pictured<'a>(runs: &'a Runs, asked: Option<&BTreeSet<String>>) -> 
 /// A picture of each of these points that has what is drawn, as many as anybody looks at.
 pub(super) fn each_point<'a>(
     tables: &Tables,
-    (chart, points): (&str, Vec<&'a Point>),
+    chart: &str,
+    points: Vec<&'a Point>,
     picture: impl Fn(Pictured<'a>) -> Result<Picture, Undrawn>,
 ) -> Result<Drawing, Undrawn> {
     let (runs, frame) = (&tables.runs, tables.frame());

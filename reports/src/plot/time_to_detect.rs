@@ -117,7 +117,7 @@ fn paint(panel: &mut Panel<'_, '_>, all: &[Series<'_>]) -> Drawn {
         panel.band([lower, upper], color, 0.1)?;
         panel.curve(&line, color, 2.0, dash)?;
         ticks(panel, series, color)?;
-        panel.remark(line[line.len() - 1], color, (series.of.name.clone(), series.remark()));
+        panel.remark(line[line.len() - 1], color, series.of.name.clone(), series.remark());
     }
     Ok(())
 }

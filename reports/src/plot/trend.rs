@@ -302,7 +302,8 @@ impl Trend {
             panel.remark(
                 end,
                 color,
-                (series.name.clone(), self.remark(&series.marks).unwrap_or_default()),
+                series.name.clone(),
+                self.remark(&series.marks).unwrap_or_default(),
             );
             panel.add_sample(Sample::Marker(MARKERS[place]));
         }

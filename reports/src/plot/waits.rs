@@ -87,18 +87,14 @@ impl Wait {
             return Err(Undrawn::Lacking(reason));
         };
         let has_bands = all.len() <= BANDS_MAX;
-        let told = self.told(all, (has_bands, tables.frame()));
+        let told = self.told(all, has_bands, tables.frame());
         self.curves.draw(&shown, told, (&x, &Scale::share()), |panel| {
             let band_opacity = self.look.band_opacity.filter(|_| has_bands);
             distribution::paint(panel, all, Look { band_opacity, ..self.look })
         })
     }
 
-    fn told(
-        &self,
-        all: &[Distribution<'_>],
-        (has_bands, frame): (bool, crate::size::Frame),
-    ) -> Told {
+    fn told(&self, all: &[Distribution<'_>], has_bands: bool, frame: crate::size::Frame) -> Told {
         let bands = match has_bands {
             true => "Band: exact pointwise 95 % interval.",
             false => "Intervals are in the figure's CSV.",
@@ -118,7 +114,7 @@ impl Wait {
                 self.runs,
                 self.censoring(all),
             ),
-            slice: distribution::slice(all, [self.metric, "ended_count"]),
+            slice: distribution::slice(all, self.metric, "ended_count"),
         }
     }
 

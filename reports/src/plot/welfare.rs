@@ -116,7 +116,7 @@ fn undominated(points: &Steps) -> Steps {
 
 fn draw(tables: &Tables) -> Result<Drawing, Undrawn> {
     let points = with_curve(tables, AGREED)?;
-    each_point(tables, (CHART.name, points), |of| Ok(View::of(tables, of).picture()?))
+    each_point(tables, CHART.name, points, |of| Ok(View::of(tables, of).picture()?))
 }
 
 impl<'a> View<'a> {

@@ -81,20 +81,20 @@ pub(super) struct Change {
 }
 
 /// One run in a line: `stored    unsafe (agreement) after 262 events, in Synod 0.1.0`.
-fn line(label: &str, [verdict, reason]: [&str; 2], events: &str, version: &str) -> String {
+fn line(label: &str, verdict: &str, reason: &str, events: &str, version: &str) -> String {
     let reason = if reason.is_empty() { String::new() } else { format!(" ({reason})") };
     clean(&format!("  {label:8}  {verdict}{reason} after {events} events, in Synod {version}"))
 }
 
 fn today(outcome: &Outcome) -> String {
-    line("today", [outcome.verdict.word(), &outcome.reason], &outcome.events.to_string(), ENGINE)
+    line("today", outcome.verdict.word(), &outcome.reason, &outcome.events.to_string(), ENGINE)
 }
 
 /// What a trace stored, then today's run.
 pub(super) fn of_trace(file: &RunFile, outcome: &Outcome) -> [String; 2] {
     let head = &file.head;
     let events = head.events_count.to_string();
-    [line("stored", [&head.verdict, &head.reason], &events, &head.engine), today(outcome)]
+    [line("stored", &head.verdict, &head.reason, &events, &head.engine), today(outcome)]
 }
 
 /// Compares today's run with its row in the folder of a sweep.
@@ -106,7 +106,7 @@ pub(super) fn of_row(folder: &Path, number: u64, shown: &Shown<'_>) -> Result<Ch
         return Ok(Change::default());
     }
     let [verdict, reason, events] = ["verdict", "reason", "events_count"].map(|it| row.cell(it));
-    let stored = line("stored", [&verdict, &reason], &events, &row.engines.join(" or "));
+    let stored = line("stored", &verdict, &reason, &events, &row.engines.join(" or "));
     let mut change = Change { lines: vec![stored, today(outcome)], parting: None };
     let is_shown =
         |column: &str| ["verdict", "reason", "events_count", "trace_hash"].contains(&column);

@@ -67,7 +67,7 @@ pub(crate) fn compare(
         }
         let mut laid = laid.clone();
         sides::axis_of_sides(args).iter().for_each(|by| laid.add(SIDES, &json!(by)));
-        super::save::save(file, (&sides::meant(args), &laid), args.seeds.as_ref(), terminal)?;
+        super::save::save(file, &sides::meant(args), &laid, args.seeds.as_ref(), terminal)?;
     }
     let labels = prepared[0].labels();
     let is_named = !args.metric.is_empty() || sides::has_limits(&prepared);
@@ -77,7 +77,7 @@ pub(crate) fn compare(
     let named: Vec<&Wanted> = metrics.iter().filter(|it| it.is_asked && is_named).collect();
     let points = plan.as_ref().map_or(&[][..], |plan| &plan.points);
     let usual: Vec<&str> = metrics.iter().filter(|it| it.is_asked).map(|it| &*it.metric).collect();
-    let mut compared = Compared::of(&sides, &rows, labels, (&named, &usual, &observed));
+    let mut compared = Compared::of(&sides, &rows, labels, &named, &usual, &observed);
     compared.curves = curves;
     compared.caveats.extend(caveat::of_models(points));
     for caveat in sides::of_versions(args) {
@@ -97,7 +97,7 @@ pub(crate) fn compare(
     if let Some((plan, mut budget)) = with_budget(terminal.deciding_runs()) {
         pool(jobs)?.install(|| equal_defaults::withdraw(&mut compared, plan, &mut budget));
     }
-    let gate = Gate::of(&thresholds, (&compared, statuses), &rows);
+    let gate = Gate::of(&thresholds, &compared, statuses, &rows);
     let code = terminal.exit_code(gate.status().code());
     let mut extra = None;
     if let Some((plan, mut budget)) = with_budget(terminal.extra_runs()) {
@@ -109,7 +109,7 @@ pub(crate) fn compare(
     let (has_extra, extra) = (extra.is_some(), extra.unwrap_or_default());
     let settings = SideSettings::of_comparison(&compared, plan.as_ref());
     let screen_of = |is_whole: bool| {
-        brief::screen(&compared, &conclusions, &extra, (plan.as_ref(), &gate), is_whole)
+        brief::screen(&compared, &conclusions, &extra, plan.as_ref(), &gate, is_whole)
     };
     let mut screen = screen_of(terminal.is_verbose() || terminal.wants_markdown());
     if terminal.is_verbose() {
@@ -137,7 +137,7 @@ pub(crate) fn compare(
         false => {
             let mut screen = screen_of(true);
             screen.assume_by_side(points.iter(), &settings);
-            pictures::write(args, (&compared, plan.as_ref()), (screen, &extra, &command), terminal)
+            pictures::write(args, &compared, plan.as_ref(), screen, &extra, &command, terminal)
         }
         _ => (None, Ok(())),
     };

@@ -9,8 +9,7 @@ use crate::base::numbers::short;
 use crate::base::pool::pool;
 use crate::base::terminal::{ExtraRuns, Terminal, plural, wrapped};
 use crate::findings::budget::Budget;
-use crate::findings::failure::Failure;
-use crate::findings::panels::{self, HeldOut};
+use crate::findings::panels;
 use crate::findings::saturation;
 use crate::findings::sensitivity::Sensitivity;
 use crate::findings::sweep::Findings;
@@ -27,7 +26,7 @@ use crate::study::open_cases;
 use super::failures::{self, FailureReport, FailureStore, Shrinks};
 use super::gather::SweepResult;
 use super::manifest::{Ending, Manifest};
-use super::screen::{self, Screen};
+use super::screen::{self, Screen, sweep::Details};
 use super::summary;
 use crate::runs::precision::{Adaptive, Attained};
 
@@ -104,10 +103,10 @@ pub(crate) fn conclude(
             extra.sensitivity = Sensitivity::of_sweep(&findings, &mut budget);
         });
     }
-    let details = (cause, held_out.as_ref());
+    let details = Details { cause, held_out: held_out.as_ref(), budget, extra: &extra };
     let (written, screen) = pool(jobs)?.join(
         || manifest.write(folder),
-        || first_screen(&findings, &summary, details, (budget, &extra), folder, &command),
+        || first_screen(&findings, &summary, details, folder, &command),
     );
     let screen = written.and(screen)?;
     // An interrupted sweep should end at once, and an expected failure needs no fix.
@@ -183,18 +182,17 @@ pub(crate) fn conclude(
 pub(super) fn first_screen(
     findings: &Findings<'_>,
     summary: &Summary,
-    details: (Option<&Failure>, Option<&HeldOut>),
-    extra: (Option<Budget>, &Checked),
+    details: Details<'_>,
     folder: &Folder,
     command: &str,
 ) -> Result<Screen, Error> {
-    let (screen, table) = screen::sweep::screen(findings, summary, details, extra);
+    let (screen, table) = screen::sweep::screen(findings, summary, details);
     let highest = findings.headline.filter(|_| findings.failed.is_empty()).and_then(|it| it.run);
-    let failed = details.0.map(|failure| failure.run);
+    let failed = details.cause.map(|failure| failure.run);
     let brief = crate::output::brief::Brief {
         screen,
         chart: crate::output::table_chart::of_sweep(findings, &table),
-        sensitivity: extra.1.chart(),
+        sensitivity: details.extra.chart(),
         command: command.to_owned(),
         worst_run: failed.or_else(|| findings.worst_run()).or(highest),
     };
@@ -205,12 +203,11 @@ pub(super) fn first_screen(
 pub(super) fn first_screen(
     findings: &Findings<'_>,
     summary: &Summary,
-    details: (Option<&Failure>, Option<&HeldOut>),
-    extra: (Option<Budget>, &Checked),
+    details: Details<'_>,
     _: &Folder,
     _: &str,
 ) -> Result<Screen, Error> {
-    Ok(screen::sweep::screen(findings, summary, details, extra).0)
+    Ok(screen::sweep::screen(findings, summary, details).0)
 }
 
 impl Judged {

@@ -134,7 +134,7 @@ fn search(points: &[&Point], seeds: &Seeds, terminal: &Terminal) -> Vec<Result<S
         }
     };
 
-    watched((points.len(), &AtomicBool::new(false)), &status, |probes| {
+    watched(points.len(), &AtomicBool::new(false), &status, |probes| {
         let one = |at: usize| {
             let on_trial = |rate: f64| {
                 set(at, Some(rate));

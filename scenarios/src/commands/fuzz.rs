@@ -163,7 +163,7 @@ fn of_programs(
     };
     let jobs = super::threads::jobs(args.threads.jobs, terminal);
     let (searched, mut unwritten) =
-        super::machines::search(scenario, (&options, jobs), format, terminal)?;
+        super::machines::search(scenario, &options, jobs, format, terminal)?;
     if !searched.has_failed() {
         if let Some(unmet) = unmet.filter(|it| it.status >= searched.status()) {
             return tell_unmet(&unmet, &same_search(args, edits, terminal), format, terminal);

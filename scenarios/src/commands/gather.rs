@@ -237,7 +237,7 @@ fn all(
     let has_tables = taking.tables.is_some();
     let prepare = |made| (has_tables.then(|| Rows::of(work.plan, &made)), made);
     let mut take_all = |places, taking: &mut Sink<'_>| {
-        sweep::sweep_with((work, status), places, kept, &prepare, &mut |block, kept| {
+        sweep::sweep_with(work, status, places, kept, &prepare, &mut |block, kept| {
             taking.block(block, kept)
         })
     };

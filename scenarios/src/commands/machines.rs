@@ -93,7 +93,8 @@ pub(super) fn admit<'a>(points: impl IntoIterator<Item = &'a Point>) -> Result<(
 /// A failure is told at once. The caller tells any other result, since a missed limit must come before it.
 pub(super) fn search(
     scenario: &Scenario,
-    (options, jobs): (&Options<'_>, usize),
+    options: &Options<'_>,
+    jobs: usize,
     format: Format,
     terminal: &mut Terminal,
 ) -> Result<(Searched, Vec<Error>), Error> {
@@ -105,7 +106,7 @@ pub(super) fn search(
     }
 
     let write = |probes: &[Probe]| probes[0].watch(|| searched.write_folder());
-    let written = threads.install(|| watched((1, options.interrupted), &|_| {}, write));
+    let written = threads.install(|| watched(1, options.interrupted, &|_| {}, write));
     unwritten.extend(written.and_then(Result::err));
     Ok((searched, unwritten))
 }

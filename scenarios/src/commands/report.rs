@@ -182,7 +182,7 @@ pub(super) fn write(
         names.extend(folder.add(text, &plan)?);
     }
     let charts = charts::read_tables(dir, &plan, &folder.charts, folder.with_usual)?;
-    let (rendered, page) = super::page::write_with(dir, (&recipe, &plan), charts)?;
+    let (rendered, page) = super::page::write_with(dir, &recipe, &plan, charts)?;
     if wanted.is_empty() {
         return Ok((rendered, Some(page)));
     }

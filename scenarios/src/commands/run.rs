@@ -125,17 +125,20 @@ pub(crate) fn run(args: &RunArgs, format: Format, terminal: &mut Terminal) -> Re
 
 /// What one run of the first point says of the expectations that one run can decide, and the exit code.
 pub(super) fn alone(scenario: &Scenario, point: &Point, outcome: &Outcome) -> (Vec<Check>, u8) {
-    at_place((scenario, 0), point, outcome)
+    at_place(scenario, 0, point, outcome)
 }
 
 /// A sentence for each limit that a run exceeds, at the point with this place in its scenario.
 pub(super) fn unmet_limits(
-    at: (&Scenario, usize),
+    scenario: &Scenario,
+    place: usize,
     point: &Point,
     outcome: &Outcome,
 ) -> Vec<String> {
     let mut sentences = Vec::new();
-    for (Evaluation { answer, expectation, .. }, found) in at_place(at, point, outcome).0 {
+    for (Evaluation { answer, expectation, .. }, found) in
+        at_place(scenario, place, point, outcome).0
+    {
         if matches!((&expectation.claim, answer), (Claim::Metric { .. }, Answer::Broken(_))) {
             sentences
                 .push(format!("expected {}", check::sentence(&expectation.claim, point, &found)));
@@ -145,7 +148,8 @@ pub(super) fn unmet_limits(
 }
 
 fn at_place(
-    (scenario, place): (&Scenario, usize),
+    scenario: &Scenario,
+    place: usize,
     point: &Point,
     outcome: &Outcome,
 ) -> (Vec<Check>, u8) {
@@ -162,7 +166,7 @@ fn at_place(
     for expectation in own().filter(|it| is_of_each_run(&it.claim)) {
         let of_the_run = Expectation { points: vec![0], ..expectation.clone() };
         let (evaluation, mut found) =
-            evaluate_run(&of_the_run, (std::slice::from_ref(point), &[&aggregate]), &[]);
+            evaluate_run(&of_the_run, std::slice::from_ref(point), &[&aggregate], &[]);
         // A metric that this run lacks is within any limit.
         let is_limit = matches!(expectation.claim, Claim::Metric { .. });
         checks.extend(

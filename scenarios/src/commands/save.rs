@@ -33,7 +33,8 @@ use crate::systems;
 /// Writes the file, unless there is one of that name.
 pub(super) fn save(
     file: &Path,
-    (references, laid): (&[String], &Edits),
+    references: &[String],
+    laid: &Edits,
     seeds: Option<&Seeds>,
     terminal: &Terminal,
 ) -> Result<(), Error> {

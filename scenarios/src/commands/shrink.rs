@@ -58,7 +58,7 @@ pub(crate) fn shrink(
     let shrunk = crate::base::pool::pool(jobs)?
         .install(|| shrink::under(&task, rules, guarded(point.simulation.as_ref(), seed)))
         .map_err(|outcome| {
-            let unmet = super::run::unmet_limits((&scenario, place), &point, &outcome);
+            let unmet = super::run::unmet_limits(&scenario, place, &point, &outcome);
             sound(&scenario, &outcome, !task.limits.is_empty(), &unmet)
         })?;
     let is_interrupted = stopped.load(std::sync::atomic::Ordering::Relaxed);

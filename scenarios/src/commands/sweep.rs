@@ -206,7 +206,7 @@ fn plan(args: &SweepArgs, terminal: &Terminal) -> Result<(Plan, PlanFile, Option
     if let Some(file) = &args.keep.save {
         // A file whose programs cannot run would refuse the corrected command.
         super::machines::admit(scenarios.iter().flat_map(|scenario| &scenario.points))?;
-        super::save::save(file, (&args.scenarios, &edits), args.seeds.as_ref(), terminal)?;
+        super::save::save(file, &args.scenarios, &edits, args.seeds.as_ref(), terminal)?;
     }
     for scenario in &scenarios {
         super::announce(scenario, terminal);

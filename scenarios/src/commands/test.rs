@@ -234,7 +234,7 @@ fn search_all(
             interrupted,
         };
         let (searched, errors) =
-            super::machines::search(scenario, (&options, jobs), format, terminal)?;
+            super::machines::search(scenario, &options, jobs, format, terminal)?;
         unwritten.extend(errors);
         all.push(searched);
     }
@@ -518,8 +518,12 @@ fn one(
         super::conclude::first_screen(
             findings,
             &wording.summary,
-            (None, None),
-            (None, &crate::output::extra_runs::Checked::default()),
+            screen::sweep::Details {
+                cause: None,
+                held_out: None,
+                budget: None,
+                extra: &Default::default(),
+            },
             folder,
             &command,
         )?;

@@ -108,7 +108,7 @@ pub(crate) fn trace(
         let (mut screen, window) =
             super::screen::story::screen(&point, &run.outcome, &explained, terminal.is_verbose());
         // A run can keep the guarantees of its protocol, and still fail its test.
-        screen.fail_for(&super::run::unmet_limits((&scenario, place), &point, &run.outcome));
+        screen.fail_for(&super::run::unmet_limits(&scenario, place, &point, &run.outcome));
         screen.print(terminal)?;
         // Other options have their names in the story.
         if point.answers.is_some()

@@ -296,7 +296,8 @@ impl Cell {
     pub(crate) fn of(
         column: &Column,
         sample: &[Observation],
-        (point, runs): (Option<&Point>, u64),
+        point: Option<&Point>,
+        runs: u64,
     ) -> Self {
         if point.is_some_and(|point| point.answers.is_some())
             && let Some(cell) = Self::of_questions(column, sample)

@@ -233,7 +233,9 @@ impl<'a> Compared<'a> {
         sides: &'a [Side],
         rows: &'a [Row],
         labels: Vec<String>,
-        (named, usual, observed): (&[&Wanted], &[&str], &[Observed]),
+        named: &[&Wanted],
+        usual: &[&str],
+        observed: &[Observed],
     ) -> Self {
         let firsts: Vec<Option<Point>> = sides.iter().map(first_point).collect();
         // A side that no fault has reached would win against those that it has.
@@ -262,7 +264,7 @@ impl<'a> Compared<'a> {
             (overloaded[point], waits[point].clone())
         };
         let safe: Vec<usize> = (0..sides.len()).filter(|at| !standings[*at].is_unsafe).collect();
-        let ranking = Ranking::of(sides, &firsts, (named, usual, &safe), &state);
+        let ranking = Ranking::of(sides, &firsts, named, usual, &safe, &state);
         let metric = ranking.columns.get(FIXED).map(|it| it.column.metric);
         let headline = rows.iter().find(|row| row.is_comparable && Some(&*row.metric) == metric);
         let mut wins = Vec::new();
@@ -376,7 +378,7 @@ impl<'a> Compared<'a> {
                 if runs.values().any(|run| run.verdict == Verdict::Unsafe.word()) {
                     return super::columns::UNSAFE;
                 }
-                Cell::of(&column, &sample(side, point, metric), (None, runs.len() as u64))
+                Cell::of(&column, &sample(side, point, metric), None, runs.len() as u64)
             };
             let cells = (0..self.labels.len())
                 .map(|point| sides.iter().map(|side| cell(side, point)).collect())

@@ -43,7 +43,7 @@ pub(crate) fn withdraw(compared: &mut Compared<'_>, plan: &Plan, budget: &mut Bu
         let points = [better, worse].map(|side| &plan.points[plan.ranges[side].start + place]);
         let equal = [changes(points[0], points[1]), Vec::new()];
         for changes in [equal, constant_timeouts(points)] {
-            try_changes(compared, [better, worse, place], &changes, plan, budget);
+            try_changes(compared, better, worse, place, &changes, plan, budget);
         }
     }
 }
@@ -51,7 +51,9 @@ pub(crate) fn withdraw(compared: &mut Compared<'_>, plan: &Plan, budget: &mut Bu
 /// Withdraws the wins of one side over another that are gone with these changes to each.
 fn try_changes(
     compared: &mut Compared<'_>,
-    [better, worse, place]: [usize; 3],
+    better: usize,
+    worse: usize,
+    place: usize,
     changes: &[Changes; 2],
     plan: &Plan,
     budget: &mut Budget,
@@ -69,7 +71,7 @@ fn try_changes(
     let mut shifts = Vec::new();
     for (side, changes) in [better, worse].into_iter().zip(changes) {
         let point = &plan.points[plan.ranges[side].start + place];
-        shifts.push(shifts_by(changes, point, &metrics, (plan, seeds), budget));
+        shifts.push(shifts_by(changes, point, &metrics, plan, seeds, budget));
     }
 
     for (index, win) in wins.into_iter().enumerate() {
@@ -100,7 +102,8 @@ fn shifts_by(
     changes: &Changes,
     point: &Point,
     metrics: &[&'static str],
-    runs: (&Plan, u64),
+    plan: &Plan,
+    seeds: u64,
     budget: &mut Budget,
 ) -> Vec<Option<f64>> {
     if changes.is_empty() {
@@ -111,7 +114,8 @@ fn shifts_by(
     };
     let Some(changed) = variant(point, u64::MAX, set) else { return vec![None; metrics.len()] };
 
-    let [before, after] = [point, &changed].map(|point| medians(point, metrics, runs, budget));
+    let [before, after] =
+        [point, &changed].map(|point| medians(point, metrics, plan, seeds, budget));
     before.into_iter().zip(after).map(|(before, after)| Some(after? - before?)).collect()
 }
 
@@ -133,7 +137,8 @@ fn constant_timeouts(points: [&Point; 2]) -> [Changes; 2] {
 fn medians(
     point: &Point,
     metrics: &[&'static str],
-    (plan, seeds): (&Plan, u64),
+    plan: &Plan,
+    seeds: u64,
     budget: &mut Budget,
 ) -> Vec<Option<f64>> {
     let runs = Vec::from_iter((0..seeds).map(|at| (point, plan.seeds.get(at))));

@@ -211,7 +211,7 @@ pub(crate) fn breakdown<'a>(
 /// Judges an expectation on the points of its scenario, one fold each.
 #[cfg(test)]
 pub(crate) fn evaluate(expectation: &Expectation, aggregates: &[&Aggregate]) -> Evaluation {
-    let found = |at| of_point(&expectation.claim, at, (&[], aggregates), &[]);
+    let found = |at| of_point(&expectation.claim, at, &[], aggregates, &[]);
     evaluate_in_detail(expectation, aggregates, found).0
 }
 
@@ -220,7 +220,8 @@ pub(crate) fn evaluate(expectation: &Expectation, aggregates: &[&Aggregate]) -> 
 pub(crate) fn of_point(
     claim: &Claim,
     at: usize,
-    (points, aggregates): (&[Point], &[&Aggregate]),
+    points: &[Point],
+    aggregates: &[&Aggregate],
     sought: &[Verdict],
 ) -> ClaimResult {
     let aggregate = aggregates[at];
@@ -237,7 +238,7 @@ pub(crate) fn of_point(
     found = overturned::corrected(found, claim, point, aggregate);
     #[cfg(feature = "command-line")]
     {
-        found = owed::corrected(found, claim, at, (points, aggregates));
+        found = owed::corrected(found, claim, at, points, aggregates);
     }
     found
 }

@@ -528,7 +528,7 @@ impl Runs<'_> {
         let mut column = columns::merged([metric].into_iter(), &declared)[0];
         // The table has the worst run of only some times, and a sentence must not have other figures than the table.
         column.has_worst &= declared.iter().any(|it| it.metric == metric);
-        cell(&column, (&self.points[at], &self.aggregates[at]), false)
+        cell(&column, &self.points[at], &self.aggregates[at], false)
     }
 
     fn range(self, points: &[usize], metric: &'static str) -> Option<Range> {

@@ -46,7 +46,7 @@ pub(super) fn waits(point: &Point) -> Option<[f64; 2]> {
             }
         })?;
         let outcome = guarded(without.simulation.as_ref(), 0);
-        let (_, Measure::Value(median)) = outcome.gauges.iter().find(|it| it.0.name == USUAL_LATENCY)? else {
+        let Measure::Value(median) = outcome.gauges.iter().find(|it| it.metric.name == USUAL_LATENCY)?.measure else {
             return None;
         };
 
@@ -54,9 +54,9 @@ pub(super) fn waits(point: &Point) -> Option<[f64; 2]> {
         let metrics = &outcome.metrics;
         let is_late = matches!(metrics.outage_ms, Measure::Value(millis) | Measure::Censored(millis) if millis > 0.0);
         Some(match metrics.unavailable_ms {
-            _ if is_late || metrics.failover_ms != Measure::None => [*median, 0.0],
-            Measure::Value(longest) | Measure::Censored(longest) => [*median, longest],
-            Measure::None => [*median, 0.0],
+            _ if is_late || metrics.failover_ms != Measure::None => [median, 0.0],
+            Measure::Value(longest) | Measure::Censored(longest) => [median, longest],
+            Measure::None => [median, 0.0],
         })
     })
 }

@@ -35,7 +35,8 @@ pub(crate) struct Gate<'a> {
 impl<'a> Gate<'a> {
     pub(crate) fn of(
         thresholds: &'a [Threshold],
-        (compared, statuses): (&Compared<'_>, Vec<Status>),
+        compared: &Compared<'_>,
+        statuses: Vec<Status>,
         rows: &'a [Row],
     ) -> Self {
         let (sides, mut limits) = (compared.sides, Vec::new());

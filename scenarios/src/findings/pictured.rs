@@ -49,7 +49,8 @@ fn typical(findings: &Findings<'_>) -> Option<u64> {
         (0..).zip(values).map(|(at, seen)| (*seen, plan.seeds.get(at))).collect()
     };
     super::typical::seed(
-        (&plan.points[0], &plan.scenarios[0].expectations),
+        &plan.points[0],
+        &plan.scenarios[0].expectations,
         aggregate.runs as usize,
         sample,
     )

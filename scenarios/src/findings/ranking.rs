@@ -115,7 +115,9 @@ impl Ranking {
     pub(super) fn of(
         sides: &[Side],
         firsts: &[Option<Point>],
-        (named, usual, safe): (&[&Wanted], &[&str], &[usize]),
+        named: &[&Wanted],
+        usual: &[&str],
+        safe: &[usize],
         state: &dyn Fn(usize, usize) -> (bool, Waits),
     ) -> Self {
         let known = |name: &str| {
@@ -190,7 +192,7 @@ impl Ranking {
                     Stat::P99 => 0.99,
                     _ => {
                         let cell =
-                            Cell::of(&column, &values, (firsts[side].as_ref(), runs.len() as u64));
+                            Cell::of(&column, &values, firsts[side].as_ref(), runs.len() as u64);
                         let cell = if is_outage { waits.outage(cell, &values) } else { cell };
                         return waits.without_length_of_run(column.metric, cell);
                     }

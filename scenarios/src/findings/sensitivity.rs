@@ -124,7 +124,7 @@ impl Sensitivity {
             return None;
         }
         let points = vec![&plan.points[headline.point]];
-        let found = measure(points, plan.seeds, (headline.metric, headline.is_mean), budget)?;
+        let found = measure(points, plan.seeds, headline.metric, headline.is_mean, budget)?;
         let whole = Some(headline.middle.value);
         Some(Self { place: findings.labels.at(headline.point), whole, ..found })
     }
@@ -153,8 +153,8 @@ impl Sensitivity {
             return None;
         }
         let points = sides.map(|side| &plan.points[plan.ranges[side].start + win.at]).into();
-        let figure = (measured.column.metric, measured.stat == Stat::Mean);
-        let found = measure(points, &plan.seeds, figure, budget)?;
+        let is_mean = measured.stat == Stat::Mean;
+        let found = measure(points, &plan.seeds, measured.column.metric, is_mean, budget)?;
         let label = &compared.labels[win.at];
         Some(Self {
             place: if compared.labels.len() > 1 { format!(" ({label})") } else { String::new() },
@@ -181,7 +181,8 @@ pub(super) fn score(metric: &str, figures: &[f64]) -> f64 {
 fn measure(
     points: Vec<&Point>,
     seeds: &Seeds,
-    (metric, is_mean): (&'static str, bool),
+    metric: &'static str,
+    is_mean: bool,
     budget: &mut Budget,
 ) -> Option<Sensitivity> {
     let confirmed = if budget.is_lifted() { seeds.len() } else { CONFIRMED };

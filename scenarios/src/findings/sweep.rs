@@ -127,15 +127,16 @@ pub(crate) fn least_pass_rate(runs: u64) -> f64 {
 /// Evaluates an expectation on a single run. That it violates nothing says little if some run is to.
 pub(crate) fn evaluate_run(
     expectation: &Expectation,
-    (points, aggregates): (&[Point], &[&Aggregate]),
+    points: &[Point],
+    aggregates: &[&Aggregate],
     cases: &[Tried],
 ) -> (Evaluation, Vec<ClaimResult>) {
     let claim = &expectation.claim;
     let (mut evaluation, found) = evaluate_in_detail(expectation, aggregates, |at| {
-        let mut found = evaluate::of_point(claim, at, (points, aggregates), &[]);
+        let mut found = evaluate::of_point(claim, at, points, aggregates, &[]);
         // What other runs could lose is no fact about this one.
         if found.debt == Some(Debt::Durability) {
-            found = evaluate::of_point(claim, at, (&[], aggregates), &[]);
+            found = evaluate::of_point(claim, at, &[], aggregates, &[]);
         }
         let is_limit = matches!(claim, Claim::Metric { .. });
         if is_limit { open_cases::corrected(found, claim, cases) } else { found }
@@ -159,14 +160,16 @@ impl<'a> Findings<'a> {
         cases: &[Vec<Tried>],
         sought: &[Vec<Verdict>],
     ) -> Self {
-        let mut findings = Self::with(plan, aggregates, |expectation, first, runs| {
-            evaluate_in_detail(expectation, runs.1, |at| {
-                let sought = sought.get(first + at).map_or(&[][..], Vec::as_slice);
-                let cases = cases.get(first + at).map_or(&[][..], Vec::as_slice);
-                let found = evaluate::of_point(&expectation.claim, at, runs, sought);
-                open_cases::corrected(found, &expectation.claim, cases)
-            })
-        });
+        let mut findings =
+            Self::with(plan, aggregates, |expectation, first, points, aggregates| {
+                evaluate_in_detail(expectation, aggregates, |at| {
+                    let sought = sought.get(first + at).map_or(&[][..], Vec::as_slice);
+                    let cases = cases.get(first + at).map_or(&[][..], Vec::as_slice);
+                    let found =
+                        evaluate::of_point(&expectation.claim, at, points, aggregates, sought);
+                    open_cases::corrected(found, &expectation.claim, cases)
+                })
+            });
         findings.require_events();
         findings
     }
@@ -187,7 +190,9 @@ impl<'a> Findings<'a> {
 
     /// The same for a single run.
     pub(crate) fn of_run(plan: Section<'a>, aggregates: &'a [Aggregate], cases: &[Tried]) -> Self {
-        Self::with(plan, aggregates, |expectation, _, runs| evaluate_run(expectation, runs, cases))
+        Self::with(plan, aggregates, |expectation, _, points, aggregates| {
+            evaluate_run(expectation, points, aggregates, cases)
+        })
     }
 
     /// `evaluate` gets the number of the first point of the scenario, and its points with their runs.
@@ -197,7 +202,8 @@ impl<'a> Findings<'a> {
         evaluate: impl Fn(
             &Expectation,
             usize,
-            (&[Point], &[&Aggregate]),
+            &[Point],
+            &[&Aggregate],
         ) -> (Evaluation, Vec<ClaimResult>),
     ) -> Self {
         let (mut evaluations, mut details) = (Vec::new(), Vec::new());
@@ -207,7 +213,7 @@ impl<'a> Findings<'a> {
             let (evaluated, found): (Vec<_>, Vec<_>) = scenario
                 .expectations
                 .iter()
-                .map(|it| evaluate(it, range.start, (&plan.points[range.clone()], &own)))
+                .map(|it| evaluate(it, range.start, &plan.points[range.clone()], &own))
                 .unzip();
             evaluations.push(evaluated);
             details.push(found);

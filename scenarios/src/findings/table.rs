@@ -131,7 +131,8 @@ pub(crate) fn mean_of_agreements(aggregate: &Aggregate, metric: &str) -> Option<
 /// `is_limited` says that a limit is set on the outage, which then needs its value however short it is.
 pub(crate) fn cell(
     column: &Column,
-    (point, aggregate): (&Point, &Aggregate),
+    point: &Point,
+    aggregate: &Aggregate,
     is_limited: bool,
 ) -> Cell {
     let violations =
@@ -171,7 +172,7 @@ pub(crate) fn cell(
             CUT_SHORT
         }
         (Some(sample), _) => {
-            let mut cell = Cell::of(column, sample, (Some(point), aggregate.runs));
+            let mut cell = Cell::of(column, sample, Some(point), aggregate.runs);
             let is_censored = sample.iter().any(|seen| seen.censored);
             if is_outage || is_censored {
                 let waits = Waits::of(point, aggregate);
@@ -325,7 +326,8 @@ impl Table {
     pub(crate) fn of(
         findings: &Findings<'_>,
         points: &[usize],
-        (with_regions, budget): (bool, Option<Budget>),
+        with_regions: bool,
+        budget: Option<Budget>,
     ) -> Self {
         let expectations =
             findings.plan.scenarios.iter().flat_map(|scenario| &scenario.expectations);
@@ -362,13 +364,17 @@ impl Table {
             columns.retain(|column| column.metric != "best_agent_right_ratio");
         }
         let is_limited = limited.contains(&UNAVAILABLE);
-        let cells = |of: (&Point, &Aggregate), columns: &[Column]| -> Vec<Cell> {
-            columns.iter().map(|column| cell(column, of, is_limited)).collect()
+        let cells = |(point, aggregate): (&Point, &Aggregate), columns: &[Column]| -> Vec<Cell> {
+            columns.iter().map(|column| cell(column, point, aggregate, is_limited)).collect()
         };
         let of_point = |at: usize| (&findings.plan.points[at], &findings.aggregates[at]);
         columns.retain(|column| {
-            let all: Vec<Cell> =
-                points.iter().map(|at| cell(column, of_point(*at), is_limited)).collect();
+            let all: Vec<Cell> = points
+                .iter()
+                .map(|at| {
+                    cell(column, &findings.plan.points[*at], &findings.aggregates[*at], is_limited)
+                })
+                .collect();
             // The sentence under the table says it once.
             let is_said = column.metric == "best_agent_right_ratio"
                 && all.len() > 1

@@ -12,7 +12,8 @@ use crate::load::question::asked;
 /// The seed of the median run of a point, by the first figure of its sentence that all its `runs` have. `sample` returns
 /// the values of a metric with their seeds.
 pub(crate) fn seed(
-    (point, expectations): (&Point, &[Expectation]),
+    point: &Point,
+    expectations: &[Expectation],
     runs: usize,
     sample: impl Fn(&'static str) -> Vec<(Observation, u64)>,
 ) -> Option<u64> {

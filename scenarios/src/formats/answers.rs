@@ -88,7 +88,7 @@ fn has_answer_key(files: &[File<'_>]) -> bool {
 fn open<'a>(inputs: &Inputs<'a>, options: &Options) -> Result<Vec<File<'a>>, String> {
     let mut files = Vec::new();
     for (shown, input) in inputs {
-        let file = File::open((shown, input), options, inputs.len() > 1);
+        let file = File::open(shown, input, options, inputs.len() > 1);
         files.push(file.map_err(|wrong| at(shown, wrong))?);
     }
     if options.truth.is_none() && options.answer.is_none() && has_answer_key(&files) {
@@ -98,7 +98,7 @@ fn open<'a>(inputs: &Inputs<'a>, options: &Options) -> Result<Vec<File<'a>>, Str
     if let [(shown, input), _, ..] = inputs
         && files.iter().all(|file| file.layout.voices.is_empty())
     {
-        File::open((shown, input), options, false).map_err(|wrong| at(shown, wrong))?;
+        File::open(shown, input, options, false).map_err(|wrong| at(shown, wrong))?;
     }
     let refuse = |reason: String| Err(at(inputs[0].0, (0, reason)));
     let is_absent = |name: &&String| files.iter().all(|file| file.source.column(name).is_none());

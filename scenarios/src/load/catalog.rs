@@ -361,7 +361,7 @@ fn read_limited(reader: impl Read, shown: &str, path: &Path) -> Result<Vec<u8>, 
     reader.take(largest + 1).read_to_end(&mut bytes).map_err(Error::io("read", path))?;
     if bytes.len() as u64 > largest {
         let what = format!("this file is larger than {} MiB", largest >> 20);
-        return Err(refusal(shown, [&what, "this is the maximum size of a scenario"], LIST));
+        return Err(refusal(shown, &what, "this is the maximum size of a scenario", LIST));
     }
     Ok(bytes)
 }
@@ -369,14 +369,14 @@ fn read_limited(reader: impl Read, shown: &str, path: &Path) -> Result<Vec<u8>, 
 /// The text in the bytes of a scenario.
 fn text_of(shown: &str, bytes: &[u8]) -> Result<String, Error> {
     if bytes.starts_with(MAGIC.as_bytes()) {
-        let why = ["this is the trace of a run", "scenarios are TOML files"];
-        return Err(refusal(shown, why, &format!("synod replay {shown}")));
+        let (what, more) = ("this is the trace of a run", "scenarios are TOML files");
+        return Err(refusal(shown, what, more, &format!("synod replay {shown}")));
     }
     let text = text_file::decoded(bytes, shown)?;
     if let Some(at) = text.find('\0') {
         let line = 1 + text[..at].matches('\n').count();
         let where_to_look = format!("it is on line {line}; save the file as UTF-8");
-        return Err(refusal(shown, ["this file contains a NUL character", &where_to_look], LIST));
+        return Err(refusal(shown, "this file contains a NUL character", &where_to_look, LIST));
     }
     Ok(text)
 }
@@ -385,7 +385,7 @@ fn text_of(shown: &str, bytes: &[u8]) -> Result<String, Error> {
 const LIST: &str = "synod list scenarios";
 
 /// That something is no scenario: what it is, what more is known of it, and what to type instead.
-fn refusal(shown: &str, [what, more]: [&str; 2], help: &str) -> Error {
+fn refusal(shown: &str, what: &str, more: &str, help: &str) -> Error {
     let error = Diagnostic::new("E0100", format!("{shown}: {what}"), Origin(0));
     let error = error.label(more).help(help);
     Error::Invalid(draw(vec![error], &Sources::default(), false))
@@ -397,9 +397,9 @@ fn no_file(path: &Path, metadata: &fs::Metadata) -> Error {
     let more = "scenarios are TOML files";
     if metadata.is_dir() {
         let help = format!("synod test {shown}, to run all scenarios in it");
-        return refusal(&shown, ["this is a folder", more], &help);
+        return refusal(&shown, "this is a folder", more, &help);
     }
-    refusal(&shown, ["this is not a regular file", more], LIST)
+    refusal(&shown, "this is not a regular file", more, LIST)
 }
 
 fn not_found(reference: &str) -> Error {

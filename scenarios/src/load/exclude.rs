@@ -93,7 +93,8 @@ impl Exclusion {
 pub(crate) fn summary(
     exclusions: &[Exclusion],
     counts: &[usize],
-    (out, all): (usize, usize),
+    out: usize,
+    all: usize,
     sources: &Sources,
 ) -> String {
     let effective = exclusions.iter().zip(counts).filter(|(_, count)| **count > 0);

@@ -498,8 +498,8 @@ fn read(
     notes.extend(chain.notes);
     notes.extend(crate::load::case::notes(&shown, &root));
     if !excluded.is_empty() {
-        let out = (excluded.len(), grid::count(&axes));
-        notes.push(exclude::summary(&exclusions, &counts, out, sources));
+        let (out, all) = (excluded.len(), grid::count(&axes));
+        notes.push(exclude::summary(&exclusions, &counts, out, all, sources));
     }
     for note in points.iter().flat_map(|point| &point.derived.notes) {
         push_new(&mut notes, note.clone());
@@ -520,7 +520,7 @@ fn read(
         let is_of_example = has_template && source.is_some_and(|it| catalog::is_built_in(it));
         let is_changed = !is_whole || root.get(ADAPT).is_some();
         let written = if is_of_example && is_changed { &[] } else { written };
-        match expect::read(settings, index, (written, &points), &root) {
+        match expect::read(settings, index, written, &points, &root) {
             Ok(expectation) if settings.get("metric").and_then(text_of) == Some(phrase::OUTAGE) => {
                 expectations.extend(expectation.of_all_outages(&points));
             }

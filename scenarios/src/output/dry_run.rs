@@ -86,7 +86,7 @@ fn estimate(plan: &Plan, shard: Shard, jobs: usize) -> Result<Estimate, Error> {
     estimator.is_pilot = true;
     let estimator = Mutex::new(estimator);
     let estimator = || estimator.lock().unwrap_or_else(PoisonError::into_inner);
-    let moment = |probes: &[Probe]| estimator().moment(&watch, [made.load(Relaxed), runs], probes);
+    let moment = |probes: &[Probe]| estimator().moment(&watch, made.load(Relaxed), runs, probes);
     let status = |probes: &[Probe]| {
         let now = moment(probes);
         if seen.get().is_none() && estimator().is_ready(&now) {
@@ -108,7 +108,7 @@ fn estimate(plan: &Plan, shard: Shard, jobs: usize) -> Result<Estimate, Error> {
             made.fetch_add(1, Relaxed);
         }
     };
-    let last = watched((threads, &is_enough), &status, |probes| {
+    let last = watched(threads, &is_enough, &status, |probes| {
         pool.broadcast(|thread| try_runs(&probes[thread.index()]));
         moment(&[])
     });

@@ -200,7 +200,8 @@ impl<'a> Estimator<'a> {
     pub(super) fn moment(
         &self,
         watch: &Stopwatch,
-        [made, planned]: [u64; 2],
+        made: u64,
+        planned: u64,
         probes: &[Probe],
     ) -> Moment {
         // A prediction takes some runs, so a sweep that is over soon gets none. It is only for the first point.
@@ -424,7 +425,7 @@ mod tests {
         let look = || {
             records::guard::guarded(point.simulation.as_ref(), 0);
             let probes = std::slice::from_ref(&probe);
-            (estimator.moment(&Stopwatch::start(), [0, 1], probes).furthest, probe.events())
+            (estimator.moment(&Stopwatch::start(), 0, 1, probes).furthest, probe.events())
         };
         stopping.watch(look).unwrap()
     }

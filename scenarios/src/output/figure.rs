@@ -66,7 +66,7 @@ fn of_metric(
                 it.runs.retain(|run| run.verdict != Verdict::Unsafe || !metric.ends_with("_ms"));
             });
             let sample = point.map(|point| runs.observations(&point, metric)).unwrap_or_default();
-            (Cell::of(&column, &sample, (None, row.runs)), sample)
+            (Cell::of(&column, &sample, None, row.runs), sample)
         };
         let cells: Vec<Sampled> = whole.rows.iter().map(sampled).collect();
         measures = table_chart::measures(&column, table_chart::statistic(&column), &cells);
@@ -76,7 +76,8 @@ fn of_metric(
     table_chart::fill(
         &mut chart,
         measures,
-        (&super::screen::setup(&plan.points, ", ", plan.seeds.len()), &plan.points),
+        &super::screen::setup(&plan.points, ", ", plan.seeds.len()),
+        &plan.points,
     );
     Ok(chart)
 }

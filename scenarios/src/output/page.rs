@@ -93,7 +93,8 @@ struct Cell {
 /// Writes charts and page side by side: the runs that the page shows take as long as the pictures.
 pub(crate) fn write_with(
     dir: &Path,
-    (recipe, plan): (&PlanFile, &Plan),
+    recipe: &PlanFile,
+    plan: &Plan,
     mut charts: reports::Charts<'_>,
 ) -> Result<(reports::Rendered, PathBuf), Error> {
     let edits = &recipe.edits();

@@ -150,9 +150,9 @@ impl<'a> Progress<'a> {
             }
 
             let mut estimator = estimator.lock().unwrap_or_else(PoisonError::into_inner);
-            let runs =
-                [counts.made.load(Ordering::Relaxed), total - counts.kept.load(Ordering::Relaxed)];
-            let moment = estimator.moment(&watch, runs, probes);
+            let made = counts.made.load(Ordering::Relaxed);
+            let planned = total - counts.kept.load(Ordering::Relaxed);
+            let moment = estimator.moment(&watch, made, planned, probes);
 
             let running = (moment.running * STEPS as f64) as u64;
             bar.set_position(counts.all().saturating_mul(STEPS) + running);
@@ -246,15 +246,17 @@ impl<'a> Progress<'a> {
 /// Makes all runs of a plan like [`sweep::run_in_memory`], with a bar and an estimate. `arguments` are those of a
 /// command that makes these runs alone.
 pub(crate) fn run_in_memory(
-    (plan, arguments): (&Plan, Vec<String>),
-    (jobs, stopped): (usize, &AtomicBool),
+    plan: &Plan,
+    arguments: Vec<String>,
+    jobs: usize,
+    stopped: &AtomicBool,
     terminal: &Terminal,
     take: &mut dyn FnMut(RunResult) -> Result<(), Error>,
 ) -> Result<u64, Error> {
     let progress = Progress::new(plan.runs(), terminal);
     let work = Work { plan, shard: Shard::WHOLE, jobs, stopped, made: &progress.ticker() };
     let status = progress.status_with(Estimator::of_plan(plan, jobs, arguments));
-    let result = sweep::run_in_memory_showing((&work, &status), take);
+    let result = sweep::run_in_memory_showing(&work, &status, take);
     progress.finish();
     result
 }
@@ -265,7 +267,7 @@ pub(crate) fn run_one(point: &Point, seed: u64, terminal: &Terminal) -> Outcome 
     let mut estimator = Estimator::new(std::slice::from_ref(point), 1, arguments());
     estimator.is_one_run = true;
     let run = |probes: &[Probe]| probes[0].watch(|| guarded(point.simulation.as_ref(), seed));
-    let outcome = watched((1, &AtomicBool::new(false)), &progress.status_with(estimator), run);
+    let outcome = watched(1, &AtomicBool::new(false), &progress.status_with(estimator), run);
     progress.finish();
     outcome.expect("nothing cancels the run")
 }

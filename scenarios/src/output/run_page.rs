@@ -27,7 +27,8 @@ pub(crate) fn html(
     outcome: &Outcome,
     explained: &Explained,
     unmet: &[String],
-    [command, scenario]: [&str; 2],
+    command: &str,
+    scenario: &str,
 ) -> Result<String, Error> {
     let account = Account::of(point, outcome, &explained.trace.steps);
     let mut opening = screen::story::opening(point, outcome, &account);
@@ -111,7 +112,7 @@ pub(crate) fn requests(point: &Point, outcome: &Outcome, service: &ServiceRecord
         };
         requests.requests.push(([wait.from, wait.to].map(seconds), drawn));
     }
-    for strike in &outcome.strikes {
+    for strike in outcome.strikes.iter().filter(|it| it.has_target()) {
         let times = [strike.at, strike.ended.unwrap_or(outcome.ended)].map(seconds);
         requests.faults.push((times, Run::fault_name(point, &strike.injected)));
     }

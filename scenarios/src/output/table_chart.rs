@@ -250,7 +250,8 @@ fn without_ellipsis(part: &str) -> String {
 pub(super) fn fill(
     summary: &mut Summary,
     mut measures: Vec<Measure>,
-    (setup, points): (&str, &[Point]),
+    setup: &str,
+    points: &[Point],
 ) {
     // The names of metrics have those of regions in lower case and without dashes.
     let regions =
@@ -333,7 +334,7 @@ fn without_absent(mut measures: Vec<Measure>, rows: &[Row]) -> Vec<Measure> {
 pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     let Findings { plan, aggregates, .. } = *findings;
     let whole = (aggregates.len() > table::ROWS)
-        .then(|| Table::of(findings, &table::shown(findings, ROWS), (false, None)));
+        .then(|| Table::of(findings, &table::shown(findings, ROWS), false, None));
     let table = whole.as_ref().unwrap_or(shown);
     let points = || table.rows.iter().map(|(point, _)| *point);
     let rows =
@@ -375,7 +376,7 @@ pub(crate) fn of_sweep(findings: &Findings<'_>, shown: &Table) -> Summary {
     summary.is_about_measures =
         findings.conclusion == Conclusion::ExpectedFailure && findings.count(Verdict::Unsafe) == 0;
     let all = without_absent(all, &summary.rows);
-    fill(&mut summary, all, (&setup(plan.points, ", ", plan.seeds.len()), plan.points));
+    fill(&mut summary, all, &setup(plan.points, ", ", plan.seeds.len()), plan.points);
     let title = if plan.points.iter().all(|point| point.answers.is_some()) {
         recorded::agreement(plan).map(chart_title::of_agreement)
     } else if aggregates.len() == 1 && !first.is_vote() {
@@ -413,7 +414,7 @@ fn follow_limits(summary: &mut Summary, limits: &[Limited], places: &[usize], po
     let setup =
         summary.subtitle.trim_end_matches(" · median").trim_end_matches(" · mean").to_owned();
     summary.is_about_measures = true;
-    fill(summary, measures, (&setup, points));
+    fill(summary, measures, &setup, points);
     let is_unsafe =
         |row: &Row| row.failed.as_ref().is_some_and(|(it, _)| it == Verdict::Unsafe.word());
     summary.title = match chart_title::violation(&summary.rows) {
@@ -497,7 +498,7 @@ pub(crate) fn of_comparison(
         ),
     };
     summary.is_about_measures = true;
-    fill(&mut summary, all, (&setup, plan.map_or(&[], |plan| &plan.points)));
+    fill(&mut summary, all, &setup, plan.map_or(&[], |plan| &plan.points));
     for condition in conditions(compared, plan) {
         summary.subtitle += &format!(" · {condition}");
     }

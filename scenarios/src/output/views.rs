@@ -70,7 +70,7 @@ pub(crate) fn ordinary(plan: &Plan, runs: &Runs) -> Vec<Chosen> {
                 rows.iter().filter_map(|run| Some((run.observation(column?)?, run.seed))).collect()
             };
             let chosen =
-                typical::seed((&plan.points[point], &scenario.expectations), rows.len(), sample);
+                typical::seed(&plan.points[point], &scenario.expectations, rows.len(), sample);
             let (median, typical) =
                 of(point).find(|(_, seed)| Some(*seed) == chosen).unwrap_or((most, seed));
             let name = |what: &str, seed: u64, value: f64| {

@@ -78,7 +78,7 @@ pub(crate) fn row(point: &Point, outcome: &Outcome) -> Option<Vec<String>> {
     let question = (outcome.seed % table.questions.len() as u64) as usize;
     let value = |measure| if let Measure::Value(value) = measure { Some(value) } else { None };
     let gauge =
-        |name: &str| value(outcome.gauges.iter().find(|(metric, _)| metric.name == name)?.1);
+        |name: &str| value(outcome.gauges.iter().find(|it| it.metric.name == name)?.measure);
     let (decision, truth) = (gauge(DECIDED_OPTION).map(|it| it as u32), table.truths[question]);
     let (mut votes, mut dissenters, mut failed) =
         (Vec::<(u32, usize)>::new(), Vec::new(), Vec::new());
@@ -108,7 +108,7 @@ pub(crate) fn row(point: &Point, outcome: &Outcome) -> Option<Vec<String>> {
         _ if decision == truth => "right",
         _ => "wrong",
     };
-    let is_tied = outcome.marks.iter().any(|(mark, count)| *mark == "tie" && *count > 0);
+    let is_tied = outcome.marks.iter().any(|it| it.name == "tie" && it.count > 0);
     let texts = [
         table.questions[question].as_str(),
         text(decision),

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use rayon::prelude::*;
 use records::guard::counted;
 use serde_json::{Value as Json, json};
-use sim_core::coverage::CoverageMark;
+use sim_core::coverage::{CoverageMark, MarkCount};
 use sim_core::fault::When;
 use sim_core::meaning::steady;
 use sim_core::outcome::{Measure, Outcome};
@@ -369,7 +369,9 @@ impl Trials<'_> {
         let mut all = Vec::new();
         for run in runs {
             let (outcome, shown) = run?;
-            self.changes_views |= !outcome.marks.contains(&(CoverageMark::VIEW_CHANGED.name, 0));
+            self.changes_views |= !outcome
+                .marks
+                .contains(&MarkCount { name: CoverageMark::VIEW_CHANGED.name, count: 0 });
             self.repeats |= at_least(outcome.metrics.retries_count)
                 .is_some_and(|count| count > (CLEARLY_MORE - 1.0) * shown.operations as f64);
             all.push(shown);

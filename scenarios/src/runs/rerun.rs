@@ -96,7 +96,7 @@ impl StoredRow {
         let stored: Vec<String> =
             header.iter().map(|column| cells.get(column).cloned().unwrap_or_default()).collect();
         let again = run_row(run, plan.locate(run).0, plan, today);
-        let changed = changed_cells(&header, [&stored, &again], today);
+        let changed = changed_cells(&header, &stored, &again, today);
         Ok(Self { engines: plan_file::check(folder)?, cells, changed })
     }
 

@@ -201,7 +201,7 @@ impl<'a> Sample<'a> {
         }
         let runs: Vec<_> = runs.into_values().collect();
         let pool = crate::base::pool::pool(jobs)?;
-        let message = super::watch::watched((1, stopped), &|_| {}, |probes| {
+        let message = super::watch::watched(1, stopped, &|_| {}, |probes| {
             let differs = |stored: &&Stored| match stopped.load(Ordering::Relaxed) {
                 true => None,
                 false => probes[0].watch(|| self.differs(stored)).flatten(),
@@ -221,7 +221,7 @@ impl<'a> Sample<'a> {
         let (point, seed) = self.plan.locate(*run);
         let outcome = guarded(self.plan.points[point].simulation.as_ref(), seed);
         let again = run_row(*run, point, self.plan, &outcome);
-        let changed = changed_cells(&self.header, [row, &again], &outcome);
+        let changed = changed_cells(&self.header, row, &again, &outcome);
         let ChangedCell { column, stored, today } = changed.first()?;
         Some(format!(
             "run {run} of {file} differs in this build: {column} was {stored}, and is now {today}"
@@ -232,7 +232,8 @@ impl<'a> Sample<'a> {
 /// The cells in which today's row of a run, made from this outcome, differs from the stored one.
 pub(crate) fn changed_cells(
     header: &[String],
-    [stored, today]: [&[String]; 2],
+    stored: &[String],
+    today: &[String],
     outcome: &Outcome,
 ) -> Vec<ChangedCell> {
     // The same events may be judged otherwise by a later release.

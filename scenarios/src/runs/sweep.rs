@@ -85,12 +85,13 @@ pub(crate) fn sweep(
     kept: &mut Kept,
     take: Take<'_>,
 ) -> Result<u64, Error> {
-    sweep_showing((work, &|_| {}), places, kept, take)
+    sweep_showing(work, &|_| {}, places, kept, take)
 }
 
 /// The same, with a status that is told of the runs under way.
 fn sweep_showing(
-    work: (&Work<'_>, Status<'_>),
+    work: &Work<'_>,
+    status: Status<'_>,
     places: Range<u64>,
     kept: &mut Kept,
     take: Take<'_>,
@@ -98,16 +99,17 @@ fn sweep_showing(
     let mut owned = |block: Vec<&mut Option<RunResult>>, kept: &Kept| {
         take(block.into_iter().filter_map(Option::take).collect(), kept)
     };
-    sweep_with(work, places, kept, &Some, &mut owned)
+    sweep_with(work, status, places, kept, &Some, &mut owned)
 }
 
 /// The same, with a status that is told of the runs under way.
 pub(crate) fn run_in_memory_showing(
-    work: (&Work<'_>, Status<'_>),
+    work: &Work<'_>,
+    status: Status<'_>,
     take: &mut dyn FnMut(RunResult) -> Result<(), Error>,
 ) -> Result<u64, Error> {
     let mut all = |block: Vec<RunResult>, _: &Kept| block.into_iter().try_for_each(&mut *take);
-    sweep_showing(work, 0..work.0.plan.runs(), &mut Kept::default(), &mut all)
+    sweep_showing(work, status, 0..work.plan.runs(), &mut Kept::default(), &mut all)
 }
 
 /// Makes the run at a place of the shard, unless the work was stopped.
@@ -261,7 +263,7 @@ mod tests {
             before_the_end.clone_from(&dropped.lock().expect("a lock"));
             Ok(())
         };
-        sweep_with((&work, &|_| {}), 0..2_000, &mut Kept::default(), &prepare, &mut take)
+        sweep_with(&work, &|_| {}, 0..2_000, &mut Kept::default(), &prepare, &mut take)
             .expect("a sweep");
         assert!(!before_the_end.is_empty() && !before_the_end.contains(&false));
         assert_eq!(dropped.lock().expect("a lock").len(), 2_000);

@@ -61,8 +61,8 @@ pub(crate) fn run_row(run: u64, at: usize, plan: &Plan, outcome: &Outcome) -> Ve
         number_cell(count.map(|count| count as f64))
     }));
     row.extend(plan.marks.iter().map(|mark| {
-        let reached = outcome.marks.iter().find(|(name, _)| name == mark);
-        number_cell(reached.map(|(_, count)| *count as f64))
+        let reached = outcome.marks.iter().find(|it| it.name == *mark);
+        number_cell(reached.map(|it| it.count as f64))
     }));
     let hash = format!("{:016x}", outcome.fingerprint);
     row.extend([outcome.events.to_string(), hash.clone(), format!("h{hash}")]);

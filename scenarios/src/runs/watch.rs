@@ -14,7 +14,8 @@ pub(crate) type Status<'a> = &'a (dyn Fn(&[Probe]) + Sync);
 
 /// Calls `work` with a probe for each of `jobs` threads.
 pub(crate) fn watched<T>(
-    (jobs, stopped): (usize, &AtomicBool),
+    jobs: usize,
+    stopped: &AtomicBool,
     status: Status<'_>,
     work: impl FnOnce(&[Probe]) -> T,
 ) -> T {

@@ -69,7 +69,8 @@ impl Stage<'_> {
     pub(super) fn aimed(
         &self,
         mut schedule: Schedule,
-        (outcome, milestones): (&Outcome, &Milestones),
+        outcome: &Outcome,
+        milestones: &Milestones,
         dice: &mut Dice,
     ) -> Option<Schedule> {
         // A fault changes all that follows it, so it mostly comes after the others and leaves their aims intact.
@@ -153,7 +154,7 @@ impl Stage<'_> {
                 json!({ "groups": [dice.pick(&sides)], "for": lasts })
             }
             Kind::Crash => {
-                let crash = self.crash([node, node], lasts, dice);
+                let crash = self.crash(node, node, lasts, dice);
                 // Its count begins with the messages of the milestone.
                 if crash.get("after_sends").is_some() {
                     at = json!(aim.at);

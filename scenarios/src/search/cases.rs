@@ -185,7 +185,8 @@ impl<'a> Swarm<'a> {
         number: u64,
         events: u64,
         last: &DrawnCase,
-        shown: (&Outcome, &Milestones),
+        outcome: &Outcome,
+        milestones: &Milestones,
     ) -> Option<DrawnCase> {
         let (mut series, base) = (last.series.clone()?, &self.bases[last.base]);
         let stage = Stage {
@@ -193,7 +194,8 @@ impl<'a> Swarm<'a> {
             window: series.window,
             ..base.stage(last.point.simulation.as_ref())
         };
-        series.schedule = stage.aimed(series.schedule, shown, &mut Dice::new(number))?;
+        series.schedule =
+            stage.aimed(series.schedule, outcome, milestones, &mut Dice::new(number))?;
         series.left -= 1;
 
         let mut document = series.document.clone();

@@ -182,8 +182,13 @@ impl Search<'_> {
             }
             let number = number_at(place);
             let next = predecessors[place].as_ref().and_then(|last| {
-                let shown = (&last.outcome, &last.milestones);
-                self.swarm.next_of_series(number, most_events, &last.case, shown)
+                self.swarm.next_of_series(
+                    number,
+                    most_events,
+                    &last.case,
+                    &last.outcome,
+                    &last.milestones,
+                )
             });
             let Some(mut case) =
                 next.or_else(|| self.swarm.case(number, most_events, style_at(place)))

@@ -357,7 +357,7 @@ impl Stage<'_> {
             Kind::Reorder => json!({ "probability": share, "by": time(dice.around(timeout)) }),
             Kind::Bandwidth => json!({ "bytes_per_second": 4_000, "queue": 2_000 }),
             Kind::Clog | Kind::Heal => json!({}),
-            Kind::Crash => return self.crash([one, some], lasts, dice),
+            Kind::Crash => return self.crash(one, some, lasts, dice),
             Kind::Wipe => json!({ "target": one, "tolerated": true }),
             Kind::Rollback | Kind::DiskCorrupt => {
                 json!({ "target": one, "records": dice.pick(&[1, 3]), "tolerated": true })
@@ -406,7 +406,7 @@ impl Stage<'_> {
     }
 
     /// A short crash of any nodes, up to a power failure of all, or a permanent one of as many as are tolerated.
-    pub(super) fn crash(&self, [one, some]: [&str; 2], lasts: Json, dice: &mut Dice) -> Json {
+    pub(super) fn crash(&self, one: &str, some: &str, lasts: Json, dice: &mut Dice) -> Json {
         if self.premises.no_restarts || dice.one_in(8) && self.policy.allows_permanent_crashes {
             return json!({ "target": one, "tolerated": true });
         }

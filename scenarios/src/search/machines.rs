@@ -56,7 +56,7 @@ pub(super) struct Learned {
 
 /// How many disk events a run of machines has had. Their first mark counts those, and any others are goals of their programs.
 pub(super) fn disk_events(outcome: &Outcome) -> u64 {
-    outcome.marks.first().map_or(0, |(_, count)| *count)
+    outcome.marks.first().map_or(0, |it| it.count)
 }
 
 impl Base<'_> {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use sim_core::coverage::MarkCount;
 use sim_core::machine::Evidence;
 use sim_core::outcome::{Judgement, Measure, Outcome, ViolationEvent};
 use sim_core::time::{Duration, Time};
@@ -193,7 +194,7 @@ impl Tally {
         self.undecided += u64::from(outcome.is_cut || outcome.reason == "checker");
         self.simulated = self.simulated.saturating_add(outcome.ended.since(Time::ZERO));
 
-        for (mark, count) in &outcome.marks {
+        for MarkCount { name: mark, count } in &outcome.marks {
             if *count > 0 || !self.marks.contains_key(mark) && can_reach(&case.point, mark) {
                 self.marks.insert(mark, *count > 0);
             }

@@ -185,9 +185,9 @@ pub fn search(task: &Task) -> Result<SearchResult, String> {
     let never = AtomicBool::new(false);
     let watch = Watch::start(&task.name, Display::Log(task.announce), None, &never);
     let mut client = Client::new(task, &watch);
-    let subject = (&scenario, &Edits::default());
-    let report =
-        client.search(subject, kinds.as_deref(), Budget::of_test(task.runs)).map_err(plain)?;
+    let report = client
+        .search(&scenario, &Edits::default(), kinds.as_deref(), Budget::of_test(task.runs))
+        .map_err(plain)?;
     Ok(client.found_in(report, &scenario, kinds.as_deref()))
 }
 
@@ -276,7 +276,8 @@ impl<'a> Client<'a> {
     /// `kinds` are the only ones that are drawn.
     pub(crate) fn search(
         &mut self,
-        (scenario, edits): (&Scenario, &Edits),
+        scenario: &Scenario,
+        edits: &Edits,
         kinds: Option<&[&str]>,
         budget: Budget,
     ) -> Result<Report, String> {

@@ -106,8 +106,8 @@ impl<'a> Watch<'a> {
             }
             self.show(self.stopwatch.seconds(), probes.iter().map(Probe::time).max());
         };
-        let threads = (rayon::current_num_threads(), self.interrupted);
-        let result = crate::runs::watch::watched(threads, &look, work);
+        let threads = rayon::current_num_threads();
+        let result = crate::runs::watch::watched(threads, self.interrupted, &look, work);
         self.set_state(String::new());
         result
     }

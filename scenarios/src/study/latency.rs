@@ -20,14 +20,14 @@ impl Observer for LatencyAfter {
         let mut medians = Vec::new();
         for region in &outcome.requests {
             let mut answers = [&region.in_time[..], &region.late].concat();
-            answers.retain(|(asked, latency)| {
-                *asked > fault.at && fault.ended.is_none_or(|end| *asked + *latency < end)
+            answers.retain(|it| {
+                it.start > fault.at && fault.ended.is_none_or(|end| it.start + it.lasted < end)
             });
             answers.sort_unstable();
 
             if let Some(last) = answers.last_chunk_mut::<LAST>() {
-                last.sort_unstable_by_key(|(_, latency)| *latency);
-                medians.push(last[LAST / 2].1);
+                last.sort_unstable_by_key(|it| it.lasted);
+                medians.push(last[LAST / 2].lasted);
             }
         }
         Vec::from_iter(

@@ -65,7 +65,7 @@ fn try_cases(plan: &Plan, at: usize, runs: &Aggregate, stopped: &AtomicBool) -> 
     let mut tried = Vec::new();
     for case in all {
         let is_broken = |claim: &&Claim| {
-            let found = of_point(claim, 0, (std::slice::from_ref(point), &[runs]), &[]);
+            let found = of_point(claim, 0, std::slice::from_ref(point), &[runs], &[]);
             matches!(corrected(found, claim, &tried).answer, Answer::Broken(_))
         };
         if claims.iter().all(is_broken) {

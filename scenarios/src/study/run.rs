@@ -96,8 +96,14 @@ impl Study {
             }
             observer.see(&run)
         };
-        let (work, threads) = ((plan, runner.arguments.clone()), (runner.jobs, runner.stopped));
-        progress::run_in_memory(work, threads, runner.terminal, &mut take)?;
+        progress::run_in_memory(
+            plan,
+            runner.arguments.clone(),
+            runner.jobs,
+            runner.stopped,
+            runner.terminal,
+            &mut take,
+        )?;
 
         aggregates::learn_horizons(plan, &mut runs.aggregates);
         runs.cases =

@@ -195,7 +195,8 @@ impl Difference {
     /// The furthest that it can move a figure in one direction.
     pub(super) fn moved(
         &self,
-        (figure, direction): (Figure, Direction),
+        figure: Figure,
+        direction: Direction,
         value: f64,
         runs: &Runs<'_>,
     ) -> f64 {

@@ -231,14 +231,14 @@ impl System {
         let mut settled = value;
         for difference in self.differences {
             let Some(cause) = difference.cause(runs) else { continue };
-            let moved = difference.moved((figure, direction), real, runs);
+            let moved = difference.moved(figure, direction, real, runs);
             if difference.is_unknown {
                 // Each must be settled, so each is named, even where another has left no bound.
-                let alone = difference.moved((figure, direction), value, runs);
+                let alone = difference.moved(figure, direction, value, runs);
                 unknown.extend(alone.total_cmp(&value).is_ne().then_some(cause));
             } else {
                 let before = settled;
-                settled = difference.moved((figure, direction), before, runs);
+                settled = difference.moved(figure, direction, before, runs);
                 causes.extend(settled.total_cmp(&before).is_ne().then_some(cause));
             }
             real = moved;

@@ -135,13 +135,14 @@ fn compact_at(text: &str, depth: usize) -> String {
 /// `is_ignored` is left out.
 pub(crate) fn between(before: &str, after: &str, is_ignored: &dyn Fn(&str) -> bool) -> Vec<Change> {
     let mut changes = Vec::new();
-    compare("", [before, after], 0, is_ignored, &mut changes);
+    compare("", before, after, 0, is_ignored, &mut changes);
     changes
 }
 
 fn compare(
     path: &str,
-    [before, after]: [&str; 2],
+    before: &str,
+    after: &str,
     depth: usize,
     is_ignored: &dyn Fn(&str) -> bool,
     changes: &mut Vec<Change>,
@@ -162,7 +163,7 @@ fn compare(
         }
     };
     if let (Some(before), Some(after)) = (old.inner(), new.inner()) {
-        return compare(path, [before, after], depth + 1, is_ignored, changes);
+        return compare(path, before, after, depth + 1, is_ignored, changes);
     }
 
     let Aligned { pairs, removed, added } = align(&old.parts, &new.parts);
@@ -173,7 +174,7 @@ fn compare(
             Some(key) => format!("{path}.{}", compact(key)),
             None => format!("{path}[{index}]"),
         };
-        compare(&path, [before, after], depth + 1, is_ignored, changes);
+        compare(&path, before, after, depth + 1, is_ignored, changes);
     }
 
     for (sign, parts) in [("-=", removed), ("+=", added)] {

@@ -8,7 +8,7 @@ use protocols::problem::replicated_data::{Dot, VersionVector};
 use protocols::problem::work::Job;
 use sim_core::id::{NodeId, NodeSet};
 use sim_core::injected::Effect;
-use sim_core::outcome::{Measure, Metric, Outcome};
+use sim_core::outcome::{Measure, Measurement, Outcome};
 use sim_core::trace::{Step, StepKind};
 
 /// What an indication means for the outcome.
@@ -108,7 +108,7 @@ pub(crate) fn incidents(outcome: &Outcome, steps: &[Step]) -> BTreeMap<usize, In
         found.insert(last, Incident::Last { count: nodes.len(), verb, value });
     }
     // A register that keeps concurrent values has the same writes, and discards none.
-    let discards = |(metric, measure): &(&Metric, _)| {
+    let discards = |Measurement { metric, measure }: &Measurement| {
         metric.name == "updates_discarded_count" && *measure != Measure::None
     };
     if outcome.gauges.iter().any(discards) {

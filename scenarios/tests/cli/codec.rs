@@ -1,7 +1,7 @@
 //! Outcomes as words, and back.
 
 use records::codec::*;
-use sim_core::outcome::{Measure, Metrics, Outcome};
+use sim_core::outcome::{Measure, Metrics, Outcome, Waited};
 use sim_core::time::{Duration, Time};
 
 use scenarios::aggregate::Aggregate;
@@ -53,7 +53,7 @@ fn every_odd_value_comes_back_bit_for_bit() {
     let odd = [-0.0, 0.0, 0.1, f64::MAX, -1.0, 4_294_967_295.0, 4_294_967_296.0, 1e-310];
     let values = odd.map(Measure::Value).into_iter().chain(odd.map(Measure::Censored));
     outcome.metrics = Metrics::from_values(values);
-    outcome.latencies = vec![(Time::ZERO, Duration::from_nanos(u64::MAX))];
+    outcome.latencies = vec![Waited { start: Time::ZERO, lasted: Duration::from_nanos(u64::MAX) }];
     let back = decode(&encode(&outcome, setup), setup, &[]).expect("an outcome");
     let bits = |outcome: &Outcome| -> Vec<String> {
         outcome.metrics.values().map(|measure| format!("{measure:?}")).collect()
@@ -67,7 +67,7 @@ fn a_word_changes_only_with_the_version() {
     let point = points("voting/seed-case").remove(0);
     let setup = point.simulation.setup();
     let mut outcome = Outcome::panicked(300, "why".into());
-    outcome.latencies = vec![(Time::ZERO, Duration::from_millis(7))];
+    outcome.latencies = vec![Waited { start: Time::ZERO, lasted: Duration::from_millis(7) }];
     expect_test::expect!["3 rAIEA3doeQEAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAGsAgAAAQEAAaxtAAAAAAAAAAAAAAAAAAAAAAAAAAAABAEAAAAAAAAA"].assert_eq(&format!("{VERSION} {}", encode(&outcome, setup)));
 }
 
@@ -126,7 +126,7 @@ fn added_metric_does_not_shift_stored_ones() {
     let count = outcome.gauges.len();
     let added = &point.entry.metrics[point.entry.metrics.len() - 11..];
     assert_eq!(added[0].name, "condorcet_ratio");
-    outcome.gauges.retain(|(metric, _)| !added.contains(metric));
+    outcome.gauges.retain(|it| !added.contains(it.metric));
     assert_eq!(outcome.gauges.len(), count - 11);
     let setup = point.simulation.setup();
     let back = decode(&encode(&outcome, setup), setup, point.entry.metrics).expect("an outcome");

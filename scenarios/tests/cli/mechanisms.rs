@@ -13,15 +13,15 @@ fn run(text: &str, seed: u64) -> Outcome {
 }
 
 fn gauge(outcome: &Outcome, name: &str) -> f64 {
-    match outcome.gauges.iter().find(|(metric, _)| metric.name == name) {
-        Some((_, Measure::Value(value))) => *value,
+    match outcome.gauges.iter().find(|it| it.metric.name == name).map(|it| it.measure) {
+        Some(Measure::Value(value)) => value,
         other => panic!("{name} is {other:?}"),
     }
 }
 
 /// The latency at this share of the sorted latencies, in milliseconds.
 fn latency(outcome: &Outcome, percent: usize) -> f64 {
-    let mut all: Vec<_> = outcome.latencies.iter().map(|(_, latency)| *latency).collect();
+    let mut all: Vec<_> = outcome.latencies.iter().map(|it| it.lasted).collect();
     all.sort();
     all[(all.len() - 1) * percent / 100].as_millis_f64()
 }

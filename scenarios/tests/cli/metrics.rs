@@ -270,7 +270,7 @@ fn added_metrics_shift_no_stored_ones() {
             &["finality_ms", "abandoned_calls_count"],
         ] {
             let mut outcome = point.simulation.run(0);
-            outcome.gauges.retain(|(metric, _)| !lacking.contains(&metric.name));
+            outcome.gauges.retain(|it| !lacking.contains(&it.metric.name));
             let back = decode(&encode(&outcome, setup), setup, metrics).expect("an outcome");
             assert_eq!(back.gauges, outcome.gauges, "{kind}");
         }

@@ -427,8 +427,8 @@ fn a_minority_that_is_heard_first_outvotes_nobody() {
                 [workload]\noptions = [\"a\", \"b\"]\nworth = [[9, 0], [9, 0], [9, 0], [9, 0], [0, 9], [0, 9], [0, 9], [0, 9], [0, 9]]\n";
     for run in run(text) {
         assert_ne!(run.verdict, Verdict::Unsafe, "{}", run.reason);
-        let regret = run.gauges.iter().find(|(metric, _)| metric.name == "regret_ratio");
-        let (_, regret) = regret.expect("a metric of decisions");
+        let regret = run.gauges.iter().find(|it| it.metric.name == "regret_ratio");
+        let regret = &regret.expect("a metric of decisions").measure;
         assert!(!matches!(regret, Measure::Value(lost) if *lost > 0.0), "{regret:?}");
     }
 }

@@ -266,7 +266,7 @@ fn what_an_old_row_lacks_is_empty_in_the_new_table() {
     // An older build took one measurement less.
     let name = std::cell::Cell::new("");
     let dir = age(&latest(&desk, "out"), "0ld1d", |_, outcome| {
-        name.set(outcome.gauges.pop().expect("a measurement").0.name);
+        name.set(outcome.gauges.pop().expect("a measurement").metric.name);
     });
     let resume = ["sweep", "--resume", &shown(&dir), "--seeds", "0..20", "--no-figures"];
     desk.synod(&[&resume[..], &["--no-fail"]].concat()).exits(0);

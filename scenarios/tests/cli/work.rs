@@ -62,7 +62,7 @@ fn lease_expires_when_all_its_renewals_are_lost() {
     );
     let share = |run: &Outcome| {
         let count =
-            |name| run.marks.iter().find(|(mark, _)| *mark == name).expect("a mark").1 as f64;
+            |name| run.marks.iter().find(|it| it.name == name).expect("a mark").count as f64;
         // Each expiry is followed by a grant, which starts a lease as a renewal does.
         count("lease_expired") / (count("lease_expired") + count("lease_renewed"))
     };

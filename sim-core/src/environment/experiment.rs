@@ -36,7 +36,8 @@ impl<P: Protocol> Experiment<P> {
     /// The groups that each need a quorum, while these nodes run under the load of their run.
     pub(crate) fn quorum_groups(
         &self,
-        (running, nodes): (&NodeSet, &[&P]),
+        running: &NodeSet,
+        nodes: &[&P],
         load: &Load<P>,
     ) -> Vec<QuorumGroup> {
         let Self { config, workload, setup, .. } = self;

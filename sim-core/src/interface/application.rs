@@ -196,7 +196,8 @@ impl<Pr: Problem> ProblemApplication<Pr> {
         load: &Pr::Load,
         cluster: Cluster,
         workload: &Workload,
-        (promise, added): (Option<&Promise>, &[String]),
+        promise: Option<&Promise>,
+        added: &[String],
         streams: &Streams,
         keeps_history: bool,
     ) -> Self {
@@ -295,7 +296,8 @@ impl<Pr: Problem> ProblemApplication<Pr> {
     /// Asks the checkers of some properties what is overdue. Returns when the next obligation falls due.
     fn look_at(
         &mut self,
-        (end, answers): (&End, &Answers),
+        end: &End,
+        answers: &Answers,
         is_asked: fn(Proof) -> bool,
         findings: &mut Vec<Finding>,
     ) -> Option<Time> {
@@ -464,7 +466,7 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
     }
 
     fn look(&mut self, end: &End, answers: &Answers, findings: &mut Vec<Finding>) -> Option<Time> {
-        self.look_at((end, answers), |proof| proof != Proof::Rest, findings)
+        self.look_at(end, answers, |proof| proof != Proof::Rest, findings)
     }
 
     fn look_at_rest(&mut self, end: &End, findings: &mut Vec<Finding>) {
@@ -481,7 +483,7 @@ impl<Pr: Problem> ErasedApplication for ProblemApplication<Pr> {
                 .map(|it| it.counts());
             }
         }
-        self.look_at((&at_rest(end), &none), |proof| proof == Proof::Rest, findings);
+        self.look_at(&at_rest(end), &none, |proof| proof == Proof::Rest, findings);
     }
 
     fn count(&mut self, end: &End, answers: &Answers) {

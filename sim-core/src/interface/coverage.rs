@@ -85,6 +85,15 @@ struct Term {
     has_leader: bool,
 }
 
+/// How often a run reached a coverage mark.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct MarkCount {
+    /// The name of the mark.
+    pub name: &'static str,
+    /// The number of times.
+    pub count: u64,
+}
+
 /// What of the marks of a protocol one run reaches. Only protocol events cost anything: what happens
 /// between them is none of its business.
 #[derive(Clone)]
@@ -151,7 +160,7 @@ impl Tally {
     }
 
     /// How often each mark was reached, in the order of the protocol's list.
-    pub(crate) fn close(mut self) -> Vec<(&'static str, u64)> {
+    pub(crate) fn close(mut self) -> Vec<MarkCount> {
         let stood = self.terms.iter().filter(|(_, term)| term.candidacies > 0);
         let last = stood.map(|(term, _)| *term).next_back();
         // A term may still find its leader when others stand in the next: checked at the end.
@@ -164,7 +173,8 @@ impl Tally {
                 *count = splits;
             }
         }
-        self.marks.iter().map(|mark| mark.name).zip(self.counts).collect()
+        let counted = self.marks.iter().zip(self.counts);
+        counted.map(|(mark, count)| MarkCount { name: mark.name, count }).collect()
     }
 }
 
@@ -184,8 +194,8 @@ mod tests {
         let mut tally = Tally::of(MARKS);
         events.iter().for_each(|event| tally.announced(*event));
         let closed = tally.close();
-        assert!(closed.iter().map(|(name, _)| *name).eq(MARKS.iter().map(|mark| mark.name)));
-        closed.into_iter().map(|(_, count)| count).collect()
+        assert!(closed.iter().map(|it| it.name).eq(MARKS.iter().map(|mark| mark.name)));
+        closed.into_iter().map(|it| it.count).collect()
     }
 
     const fn stands(term: u64) -> ProtocolEvent {

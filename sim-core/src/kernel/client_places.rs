@@ -69,7 +69,8 @@ impl ClientPlaces {
     pub(crate) fn new(
         placement: &Placement,
         setup: &Setup,
-        (clients, replicas): (u32, u32),
+        clients: u32,
+        replicas: u32,
         reach_both_sides: bool,
     ) -> Self {
         let regions = setup.regions_in_turn();

@@ -278,10 +278,13 @@ impl Clients {
 
     pub(crate) fn call_models(
         &mut self,
-        settings: (ModelCalls, CallFailures, Providers),
+        settings: ModelCalls,
+        failures: CallFailures,
+        providers: Providers,
         seed: u64,
     ) {
-        self.calls = Calls::new(settings, seed, self.callers.len(), self.start());
+        self.calls =
+            Calls::new(settings, failures, providers, seed, self.callers.len(), self.start());
     }
 
     /// How long a client waits after a request that failed, if no model call comes before the next one.

@@ -146,9 +146,16 @@ impl<'a, P: Protocol> ProtocolHost<'a, P> {
         let mut load = P::Problem::drawn(load, &run).into_owned();
         P::prepare(config, setup.cluster(), &setup.network.regions, seed, &mut load);
 
-        let promise = ((setup.judges != Checkers::None).then_some(promise), &setup.check[..]);
-        let application =
-            ProblemApplication::new(&load, cluster, workload, promise, &streams, keeps_history);
+        let promise = (setup.judges != Checkers::None).then_some(promise);
+        let application = ProblemApplication::new(
+            &load,
+            cluster,
+            workload,
+            promise,
+            &setup.check,
+            &streams,
+            keeps_history,
+        );
         let monitor = (setup.judges == Checkers::All).then(|| P::monitor(config, cluster));
         let mut host = Self::with(Cow::Borrowed(config), cluster, load, application, monitor);
         host.experiment = Some(experiment);
@@ -304,7 +311,7 @@ impl<P: Protocol> ErasedProtocol for ProtocolHost<'_, P> {
                 running.insert(NodeId(instance.0));
             }
         }
-        experiment.quorum_groups((&running, &states), &self.stores.load)
+        experiment.quorum_groups(&running, &states, &self.stores.load)
     }
 
     fn boot<'a>(&'a mut self, disk: &[Stored<RecordId>], call: &'a mut Call<'a>) {

@@ -12,10 +12,11 @@ use crate::checking::meaning::{Described, steady};
 use crate::checking::service::outages::Fate;
 use crate::environment::setup::Setup;
 use crate::interface::batches::Batches;
+use crate::interface::coverage::MarkCount;
 use crate::interface::coverage::{CoverageMark, Tally};
 use crate::interface::protocol_event::ProtocolEvent;
 use crate::kernel::clients::Measured;
-use crate::results::outcome::{Bucket, Measure, Metrics};
+use crate::results::outcome::{Bucket, Measure, Metrics, Waited};
 use crate::results::progress::Backlog;
 use crate::values::id::{ClientId, NodeId, NodeSet};
 use crate::values::time::{Duration, Time};
@@ -167,11 +168,11 @@ impl Ledger {
     }
 
     /// The latencies of books that were closed earlier in this run.
-    pub(crate) fn latencies_of(&mut self, books: &mut Books) -> Vec<(Time, Duration)> {
+    pub(crate) fn latencies_of(&mut self, books: &mut Books) -> Vec<Waited> {
         let own = || std::mem::take(&mut self.operations.latencies);
         let mut latencies = books.latencies.take().unwrap_or_else(own);
         latencies.truncate(books.answered);
-        latencies.retain(|(started, _)| self.operations.is_warm(*started));
+        latencies.retain(|it| self.operations.is_warm(it.start));
         latencies
     }
 
@@ -181,10 +182,10 @@ impl Ledger {
     }
 
     /// An operation that was meant to start at `started` is settled, with this answer.
-    pub(crate) fn settled(&mut self, now: Time, (client, started): (ClientId, Time), answer: Fate) {
+    pub(crate) fn settled(&mut self, now: Time, client: ClientId, started: Time, answer: Fate) {
         self.operations.settled(now, started, answer != Fate::Failed);
         if answer != Fate::Failed {
-            self.operations.note_client(now, (client.0 as usize, started));
+            self.operations.note_client(now, client.0 as usize, started);
         }
         if answer == Fate::Answered {
             self.leadership.served(now);
@@ -348,7 +349,8 @@ impl Ledger {
     /// `gone` need not converge.
     pub(crate) fn close(
         mut self,
-        (end, gone): (Time, &NodeSet),
+        end: Time,
+        gone: &NodeSet,
         patience: Duration,
         open: impl Iterator<Item = (Time, Option<Duration>)>,
         load: Option<[Time; 2]>,
@@ -456,8 +458,8 @@ pub(crate) struct Books {
     /// How many operations were answered as done.
     pub(crate) answered: usize,
     /// `None` once the ledger of the run has them again.
-    latencies: Option<Vec<(Time, Duration)>>,
-    pub(crate) marks: Vec<(&'static str, u64)>,
+    latencies: Option<Vec<Waited>>,
+    pub(crate) marks: Vec<MarkCount>,
     pub(crate) has_leader: bool,
 }
 

@@ -12,6 +12,16 @@ use crate::values::id::ClientId;
 use crate::values::order::Order as _;
 use crate::values::time::{Duration, Time};
 
+/// When the requests are looked at.
+#[derive(Clone, Copy)]
+pub(crate) struct Look {
+    pub(crate) now: Time,
+    /// When the last fault ended.
+    pub(crate) calm: Time,
+    /// How long a request may wait.
+    pub(crate) patience: Duration,
+}
+
 /// A request that counts, with why it does not if it is excused.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Claim {
@@ -97,11 +107,11 @@ impl Service {
         silent
     }
 
-    /// Looks at all requests at a moment after the last fault ended, at `calm`. `staying` counts the waiting requests
+    /// Looks at all requests at a moment after the last fault ended. `staying` counts the waiting requests
     /// that their clients repeat until they are answered.
     pub(crate) fn look(
         &mut self,
-        (now, calm, patience): (Time, Time, Duration),
+        Look { now, calm, patience }: Look,
         claims: &[Claim],
         staying: &dyn Fn() -> usize,
     ) -> Answers {
@@ -189,7 +199,7 @@ impl Service {
     /// `waiting` requests of each client, and the first that were made after a time; `None` if these do not tell.
     pub(crate) fn glance<I: Iterator<Item = Claim>>(
         &mut self,
-        (now, calm, patience): (Time, Time, Duration),
+        Look { now, calm, patience }: Look,
         clients: impl Iterator<Item = ClientId>,
         waiting: impl Fn(ClientId, Option<Time>) -> I,
         staying: &dyn Fn() -> usize,
@@ -209,7 +219,7 @@ impl Service {
                 && (request.asked >= calm || made.since(calm) >= request.repeats)
         };
         let mut judge = self.clone();
-        let answers = judge.look((now, calm, patience), &claims, staying);
+        let answers = judge.look(Look { now, calm, patience }, &claims, staying);
         // The oldest request is overdue, so it has waited through all silence. Only a witness counts the others.
         let is_same = judge.backlog.is_some()
             && !judge.is_silent
@@ -224,7 +234,8 @@ impl Service {
     pub(crate) fn count(
         now: Time,
         calm: Option<Time>,
-        (patience, timeout): (Duration, Duration),
+        patience: Duration,
+        timeout: Duration,
         claims: &[Claim],
     ) -> (Answers, Excuses) {
         let (mut answers, mut excuses) = (Answers::default(), Excuses::default());
@@ -295,7 +306,12 @@ mod tests {
 
     fn broken(service: &mut Service, now: u64, all: &[(u64, Option<u64>, bool)]) -> bool {
         let all = claims(all);
-        service.look((at(now), Time::ZERO, PATIENCE), &all, &|| staying(&all)).broken.is_some()
+        service
+            .look(Look { now: at(now), calm: Time::ZERO, patience: PATIENCE }, &all, &|| {
+                staying(&all)
+            })
+            .broken
+            .is_some()
     }
 
     #[test]
@@ -332,7 +348,8 @@ mod tests {
                     .copied()
                     .filter(move |it| !it.request.is_answered && Some(it.request.asked) > after)
             };
-            let (moment, staying) = ((at(now), calm, PATIENCE), || staying(&all));
+            let (moment, staying) =
+                (Look { now: at(now), calm, patience: PATIENCE }, || staying(&all));
             let mut glanced = service.clone();
             let glance = glanced.glance(moment, [ClientId(0)].into_iter(), waiting, &staying);
             let Some(glance) = glance else { continue };
@@ -397,7 +414,7 @@ mod tests {
         ]);
         all[4].is_cut_off = true;
         let (answers, excuses) =
-            Service::count(at(20), Some(at(1)), (PATIENCE, Duration::from_secs(1)), &all);
+            Service::count(at(20), Some(at(1)), PATIENCE, Duration::from_secs(1), &all);
         assert_eq!((answers.fulfilled, answers.open, answers.late), (1, 1, 1));
         assert_eq!(excuses, Excuses { cut_off: 1, left: 1, not_due: 1, under_way: 0, late: 1 });
     }

@@ -61,7 +61,7 @@ impl Milestones {
         keep(&mut self.events[place].1, Milestone { at, node, to: None });
     }
 
-    pub(crate) fn sent(&mut self, at: Time, [node, to]: [NodeId; 2], kind: usize) {
+    pub(crate) fn sent(&mut self, at: Time, node: NodeId, to: NodeId, kind: usize) {
         if let Some((_, milestones)) = self.messages.get_mut(kind) {
             keep(milestones, Milestone { at, node, to: Some(to) });
         }

@@ -9,6 +9,7 @@ use crate::checking::checker::Class;
 use crate::checking::gauge::CurvePoint;
 use crate::checking::meaning::Better::{Less, More, Neither};
 use crate::checking::meaning::{Meaning, Over};
+use crate::interface::coverage::MarkCount;
 use crate::results::injected::Injected;
 use crate::values::time::{Duration, Time};
 
@@ -292,20 +293,37 @@ pub struct Bucket {
     pub led: Duration,
 }
 
-/// What the clients of one region got: the intended start of each request that was due, and how long its
-/// client waited.
+/// How long a client waited for one request.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Waited {
+    /// The intended start of the request.
+    pub start: Time,
+    /// The time from then to its answer, or to the end of the wait.
+    pub lasted: Duration,
+}
+
+/// The value of a metric in one run.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub struct Measurement {
+    /// What was measured.
+    pub metric: &'static Metric,
+    /// The value.
+    pub measure: Measure,
+}
+
+/// What the clients of one region got for the requests that were due.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct RegionRequests {
     /// The region; empty for clients that are in none.
     pub region: String,
     /// Requests that were answered within the deadline.
-    pub in_time: Vec<(Time, Duration)>,
+    pub in_time: Vec<Waited>,
     /// Requests that were answered after it.
-    pub late: Vec<(Time, Duration)>,
+    pub late: Vec<Waited>,
     /// Requests that were still open when the run ended, or when their client left or gave up.
-    pub open: Vec<(Time, Duration)>,
+    pub open: Vec<Waited>,
     /// Requests that were refused, and acknowledged writes that were lost.
-    pub refused: Vec<(Time, Duration)>,
+    pub refused: Vec<Waited>,
 }
 
 /// An injected fault and its effect.
@@ -324,6 +342,13 @@ pub struct FaultEvent {
     /// ([`KindInfo::counts`](crate::environment::fault::KindInfo::counts)): for example messages
     /// lost or nodes crashed. 0 if it had no effect.
     pub changed: u64,
+}
+
+impl FaultEvent {
+    /// Whether it found something to hit. A crash of the leader finds nothing while there is none.
+    pub fn has_target(&self) -> bool {
+        self.injected.nodes().is_none_or(|nodes| !nodes.is_empty())
+    }
 }
 
 /// What became of the timers with one name.
@@ -365,20 +390,20 @@ pub struct Outcome {
     /// The general metrics.
     pub metrics: Metrics,
     /// The metrics of the problem, in the order of its list.
-    pub gauges: Vec<(&'static Metric, Measure)>,
+    pub gauges: Vec<Measurement>,
     /// The points of the problem's curves.
     pub curves: Vec<CurvePoint>,
     /// The slices of the availability timeline; each lasts `horizon / Outcome::BUCKETS`.
     pub timeline: Vec<Bucket>,
-    /// Intended start and latency of every successful operation.
-    pub latencies: Vec<(Time, Duration)>,
+    /// The latency of every successful operation.
+    pub latencies: Vec<Waited>,
     /// What clients got, by region; empty for a run that an earlier release stored.
     pub requests: Vec<RegionRequests>,
     /// The injected faults.
     pub strikes: Vec<FaultEvent>,
     /// The protocol's coverage marks in the order of its list, with the number of times each was
     /// reached.
-    pub marks: Vec<(&'static str, u64)>,
+    pub marks: Vec<MarkCount>,
     /// Whether the protocol announced any leader.
     pub has_leader: bool,
     /// End time of the run.
@@ -428,14 +453,14 @@ impl Outcome {
 
     /// Returns all metrics with their columns: the general ones, then those of the problem.
     pub fn measures(&self) -> impl Iterator<Item = (&'static Metric, Measure)> + '_ {
-        let own = self.gauges.iter().copied();
+        let own = self.gauges.iter().map(|it| (it.metric, it.measure));
         Metrics::COLUMNS.iter().zip(self.metrics.values()).chain(own)
     }
 
     /// Returns the value of this problem metric; [`Measure::None`] if there is none.
     pub fn gauge(&self, metric: &Metric) -> Measure {
-        let found = self.gauges.iter().find(|(known, _)| known.name == metric.name);
-        found.map_or(Measure::None, |(_, measure)| *measure)
+        let found = self.gauges.iter().find(|it| it.metric.name == metric.name);
+        found.map_or(Measure::None, |it| it.measure)
     }
 
     /// Returns the first violation; one of safety, if there is any.

@@ -283,7 +283,7 @@ impl<P: Protocol> Experiment<P> {
         check_deployments(config, setup, &mut errors, &|settings| {
             Ok(P::config_errors(&P::Config::of_json(settings)?, cluster))
         });
-        check_operations::<P::Problem>((setup, workload, load), &mut errors, &|request| {
+        check_operations::<P::Problem>(setup, workload, load, &mut errors, &|request| {
             P::request_error(config, request)
         });
         errors
@@ -309,11 +309,11 @@ impl<P: Protocol> Simulation for Experiment<P> {
     }
 
     fn explore(&self, seed: u64, order: &[u16], bounds: Bounds) -> Option<Position> {
-        Some(runs::explore(self, (seed, order, bounds)))
+        Some(runs::explore(self, seed, order, bounds))
     }
 
     fn words_of_order(&self, seed: u64, order: &[u16], bounds: Bounds) -> Vec<String> {
-        runs::words_of_order(self, (seed, order, bounds))
+        runs::words_of_order(self, seed, order, bounds)
     }
 
     fn config(&self) -> &dyn erased_serde::Serialize {
@@ -341,7 +341,7 @@ impl<P: Protocol> Simulation for Experiment<P> {
     }
 
     fn has_fixed_tolerance(&self) -> bool {
-        let groups = self.quorum_groups((&NodeSet::EMPTY, &[]), &self.load);
+        let groups = self.quorum_groups(&NodeSet::EMPTY, &[], &self.load);
         groups.iter().all(|group| group.is_refinement)
     }
 
@@ -462,7 +462,9 @@ fn check_deployments(
 
 #[inline(never)]
 fn check_operations<Pr: Problem>(
-    (setup, workload, load): (&Setup, &Workload, &Pr::Load),
+    setup: &Setup,
+    workload: &Workload,
+    load: &Pr::Load,
     errors: &mut Vec<ConfigError>,
     check: &dyn Fn(&Pr::Request) -> Option<String>,
 ) {

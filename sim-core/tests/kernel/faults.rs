@@ -296,7 +296,7 @@ fn a_surge_asks_more_and_leaves_the_other_requests_where_they_were() {
     assert_eq!(more, run.strikes[0].changed as f64);
     assert!((300.0..500.0).contains(&more), "{more} more");
     let times = |run: &Outcome| -> BTreeSet<u64> {
-        run.latencies.iter().map(|(start, _)| start.as_nanos()).collect()
+        run.latencies.iter().map(|it| it.start.as_nanos()).collect()
     };
     assert_eq!(times(&quiet), times(&run), "the loop itself was disturbed");
 }

@@ -3,6 +3,7 @@
 use crate::setting::{at, crash, isolate, ms, node};
 use crate::toy::toy;
 use sim_core::outcome::Measure;
+use sim_core::outcome::{Measurement, Waited};
 use sim_core::simulation::Simulation as _;
 use sim_core::target::Target;
 use sim_core::time::Duration;
@@ -10,7 +11,7 @@ use sim_core::time::Duration;
 #[test]
 fn a_problem_measures_what_the_history_shows() {
     let run = toy().run(1);
-    let [(metric, Measure::Value(count))] = run.gauges[..] else {
+    let [Measurement { metric, measure: Measure::Value(count) }] = run.gauges[..] else {
         panic!("one measurement: {:?}", run.gauges)
     };
     assert_eq!((metric.name, run.curves.len() as f64), ("answers_count", count));
@@ -30,7 +31,7 @@ fn latency_counts_from_the_intended_start_over_retries() {
     toy.setup.faults = vec![crash(5, node(0)).lasting(ms(50))];
     // n0 is down; after 100 ms the client turns to n1, which needs one round trip.
     let run = toy.run(1);
-    assert_eq!(run.latencies, [(at(10), ms(102))]);
+    assert_eq!(run.latencies, [Waited { start: at(10), lasted: ms(102) }]);
     assert_eq!(run.metrics.retries_count, Measure::Value(1.0));
 }
 

@@ -170,7 +170,7 @@ fn cuts_of_one_entry_do_not_pile_up() {
     let until = Some(ms(1_900));
     toy.setup.faults = vec![FaultSpec { every, until, ..isolate(50, Target::Random(1)) }];
     let run = toy.run(1);
-    let late = run.latencies.iter().filter(|(started, _)| *started > at(1_500)).count();
+    let late = run.latencies.iter().filter(|it| it.start > at(1_500)).count();
     assert!(late > 20, "{late} answers in the last half second");
 }
 
@@ -235,8 +235,8 @@ fn after_gst_the_network_heals_the_crashed_restart_and_delays_are_bounded() {
     assert_eq!(says(&trace, StepKind::Boot, 2, ""), [at(0), at(500)]);
     assert_eq!(run.strikes.iter().map(|s| s.ended).collect::<Vec<_>>(), [Some(at(500)); 2]);
     assert_eq!(run.verdict, Verdict::Pass, "{}", run.reason);
-    let late = run.latencies.iter().filter(|(started, _)| *started > at(600));
-    assert!(late.clone().count() > 10 && late.clone().all(|(_, latency)| *latency == ms(6)));
+    let late = run.latencies.iter().filter(|it| it.start > at(600));
+    assert!(late.clone().count() > 10 && late.clone().all(|it| it.lasted == ms(6)));
 }
 
 #[test]

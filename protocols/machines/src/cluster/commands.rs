@@ -153,7 +153,7 @@ impl Cluster {
             let key = format!("commands.{name}");
             programs.insert(
                 name.to_owned(),
-                self.program(command, &client.env, &values, ["client", &key]),
+                self.program(command, &client.env, &values, "client", &key),
             );
         }
 

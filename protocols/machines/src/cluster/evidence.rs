@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 
+use sim_core::coverage::MarkCount;
 use sim_core::machine::Evidence;
 use sim_core::outcome::{Judgement, Outcome};
 
@@ -91,7 +92,7 @@ impl Cluster {
     }
 
     /// Returns those goals as coverage marks, which a sweep stores and adds up like any others.
-    pub(super) fn marks(&self, run: &Run) -> Vec<(&'static str, u64)> {
+    pub(super) fn marks(&self, run: &Run) -> Vec<MarkCount> {
         let mut evidence = Evidence::default();
         self.add_goals(run, &mut evidence);
         if let Some(job) = &self.job {
@@ -102,7 +103,7 @@ impl Cluster {
         for (name, goal) in evidence.goals {
             let name = names.get(name.as_str()).copied().unwrap_or_else(|| name.leak());
             names.insert(name);
-            marks.push((name, goal.is_reached.into()));
+            marks.push(MarkCount { name, count: goal.is_reached.into() });
         }
         marks
     }

@@ -198,7 +198,7 @@ impl Cluster {
 
             let values = self.values(&name, index, self.hosts.len());
             let mut program_of = |key: &str, command: &Command| {
-                let program = self.program(command, &group.env, &values, [path, key]);
+                let program = self.program(command, &group.env, &values, path, key);
                 self.furnish(program, group, &values, path)
             };
             let program = program_of("command", &group.command);
@@ -267,7 +267,8 @@ impl Cluster {
         command: &Command,
         env: &BTreeMap<String, Scalar>,
         values: &Values,
-        [path, key]: [&str; 2],
+        path: &str,
+        key: &str,
     ) -> Program {
         let words = command.words(values).unwrap_or_else(|reason| {
             self.refuse(&format!("{path}.{key}"), reason);
@@ -388,7 +389,7 @@ impl Cluster {
             let values =
                 self.values(&format!("c{index}"), index, self.hosts.len() + index as usize);
             let program = match &client.command {
-                Some(command) => self.program(command, &client.env, &values, ["client", "command"]),
+                Some(command) => self.program(command, &client.env, &values, "client", "command"),
                 None => self.add_commands(client, values),
             };
             self.clients.push(program);

@@ -19,7 +19,7 @@ use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::NodeId;
 use sim_core::machine::{Evidence, Programs, SearchKeys};
 use sim_core::meaning::{Column, Described, meanings, metrics};
-use sim_core::outcome::{Judgement, Measure, Metric, Metrics, Outcome, Verdict};
+use sim_core::outcome::{Judgement, Measure, Measurement, Metric, Metrics, Outcome, Verdict};
 use sim_core::protocol::Contract;
 use sim_core::settings::{ConfigError, Field, Origin, Settings, SettingsError, Value};
 use sim_core::setup::Setup;
@@ -265,10 +265,11 @@ impl Machines {
     /// Makes a run. Also returns its system, which has what the run has left.
     fn around<T: Default>(
         &self,
-        how: (u64, bool),
+        seed: u64,
+        has_logs: bool,
         run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
     ) -> (Outcome, T, Option<Arc<System>>) {
-        let (mut outcome, more, system) = self.unmasked(how, run);
+        let (mut outcome, more, system) = self.unmasked(seed, has_logs, run);
         secrets::mask_outcome(&mut outcome);
         (outcome, more, system)
     }
@@ -276,7 +277,8 @@ impl Machines {
     /// The same with the secrets that the checks have seen.
     fn unmasked<T: Default>(
         &self,
-        (seed, has_logs): (u64, bool),
+        seed: u64,
+        has_logs: bool,
         run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
     ) -> (Outcome, T, Option<Arc<System>>) {
         let system = match self.system(has_logs) {
@@ -301,16 +303,17 @@ impl Machines {
 
     fn made<T: Default>(
         &self,
-        how: (u64, bool),
+        seed: u64,
+        has_logs: bool,
         run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
     ) -> (Outcome, T) {
-        let (outcome, more, _) = self.around(how, run);
+        let (outcome, more, _) = self.around(seed, has_logs, run);
         (outcome, more)
     }
 
     /// Makes a run, and keeps the evidence that a search asks for. Also returns the number of its events.
     fn run_in_search(&self, seed: u64) -> (Outcome, u64) {
-        let (outcome, events, system) = self.around((seed, false), |inner| {
+        let (outcome, events, system) = self.around(seed, false, |inner| {
             let observed = inner.observe(seed, Watch::Work);
             (observed.outcome, observed.events)
         });
@@ -331,7 +334,7 @@ impl Machines {
 
     /// Adds what the kernel cannot know.
     fn amend(&self, outcome: &mut Outcome, system: &System) {
-        outcome.marks.retain(|(name, _)| *name == DISK.name);
+        outcome.marks.retain(|it| it.name == DISK.name);
         outcome.marks.extend(self.cluster.marks(&system.run()));
 
         // Most programs have no assertions.
@@ -348,15 +351,15 @@ impl Machines {
             for (own, value) in
                 [(Described::LOST_WRITES, lost.len() as f64), (Described::LOST_SPAN, millis)]
             {
-                let gauge = outcome.gauges.iter_mut().find(|(metric, _)| **metric == own.metric);
-                gauge.into_iter().for_each(|(_, measure)| *measure = Measure::Value(value));
+                let gauge = outcome.gauges.iter_mut().find(|it| *it.metric == own.metric);
+                gauge.into_iter().for_each(|it| it.measure = Measure::Value(value));
             }
         }
         // The client of the kernel then only sets the length of the run.
         if self.cluster.clients.is_empty() {
             (outcome.metrics, outcome.latencies, outcome.requests) =
                 (Metrics::default(), Vec::new(), Vec::new());
-            outcome.gauges.iter_mut().for_each(|(_, measure)| *measure = Measure::None);
+            outcome.gauges.iter_mut().for_each(|it| it.measure = Measure::None);
         }
         let job = self.cluster.job.as_ref();
         if let Some(job) = job {
@@ -364,7 +367,9 @@ impl Machines {
             outcome.metrics.tokens_count = Measure::Value(run.job.tokens as f64);
         }
         let of_job = job.map_or([Measure::None; _], |job| run.job.measures(job));
-        outcome.gauges.extend(METRICS[problem::MEASURED.len()..].iter().zip(of_job));
+        for (metric, measure) in METRICS[problem::MEASURED.len()..].iter().zip(of_job) {
+            outcome.gauges.push(Measurement { metric, measure });
+        }
 
         let is_unjudged = |name: &str| {
             outcome
@@ -449,7 +454,7 @@ impl Programs for Machines {
     }
 
     fn diagnose(&self, seed: u64) -> Vec<String> {
-        let (outcome, (), Some(system)) = self.around((seed, true), |inner| (inner.run(seed), ()))
+        let (outcome, (), Some(system)) = self.around(seed, true, |inner| (inner.run(seed), ()))
         else {
             return Vec::new();
         };
@@ -474,7 +479,7 @@ impl Programs for Machines {
 
     fn export(&self, seed: u64, folder: &Path) -> std::io::Result<()> {
         let kept = lock(&self.remains).take_if(|system| system.run().seed == seed);
-        let system = kept.or_else(|| self.around((seed, false), |inner| (inner.run(seed), ())).2);
+        let system = kept.or_else(|| self.around(seed, false, |inner| (inner.run(seed), ())).2);
         system.map_or(Ok(()), |system| export::write(&system, folder))
     }
 
@@ -498,7 +503,7 @@ impl Programs for Machines {
 
     fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<Incident>> {
         let requests = self.requests.get_or_init(|| {
-            let (_, (), system) = self.around((0, false), |inner| (inner.run(0), ()));
+            let (_, (), system) = self.around(0, false, |inner| (inner.run(0), ()));
             system.map(|system| system.run().job.requests.clone()).unwrap_or_default()
         });
         let drawn = self.cluster.job.as_ref()?.draw(number, requests, only);
@@ -509,20 +514,20 @@ impl Programs for Machines {
 impl Simulation for Machines {
     fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed {
         match watch {
-            Watch::Outcome => self.made((seed, false), |inner| (inner.run(seed), ())).0.into(),
+            Watch::Outcome => self.made(seed, false, |inner| (inner.run(seed), ())).0.into(),
             Watch::Work | Watch::Milestones => {
                 let (outcome, events) = self.run_in_search(seed);
                 Observed { events, ..outcome.into() }
             }
             Watch::Contents => {
-                let (outcome, contents) = self.made((seed, false), |inner| {
+                let (outcome, contents) = self.made(seed, false, |inner| {
                     let observed = inner.observe(seed, Watch::Contents);
                     (observed.outcome, observed.contents)
                 });
                 Observed { contents, ..outcome.into() }
             }
             Watch::Stream(sink) => {
-                let (outcome, trace) = self.made((seed, true), |inner| {
+                let (outcome, trace) = self.made(seed, true, |inner| {
                     let observed =
                         inner.observe(seed, Watch::Stream(&mut Masking(sink, cite_operations)));
                     (observed.outcome, observed.trace)
@@ -531,7 +536,7 @@ impl Simulation for Machines {
             }
             // Machines have no report.
             Watch::Trace | Watch::Report | Watch::Sections => {
-                let (outcome, mut trace) = self.made((seed, true), |inner| {
+                let (outcome, mut trace) = self.made(seed, true, |inner| {
                     let (outcome, mut trace) = inner.trace(seed);
                     trace.steps.iter_mut().for_each(cite_operations);
                     (outcome, trace)

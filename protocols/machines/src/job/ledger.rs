@@ -163,7 +163,8 @@ impl Ledger {
     pub(crate) fn finish<'a>(
         &mut self,
         job: &Job,
-        (now, error): (Time, Option<&str>),
+        now: Time,
+        error: Option<&str>,
         mut printed: impl Iterator<Item = &'a str>,
         has_lost_peer: bool,
     ) {

@@ -97,7 +97,7 @@ pub(super) fn plan(mut arrival: Arrival<'_>) -> Result<Plan, String> {
 
     let question = match Question::read(api, &request.body) {
         Ok(question) => question,
-        Err(reason) => return Ok(refusal(&mut arrival, api, (400, &reason), REFUSAL, None)),
+        Err(reason) => return Ok(refusal(&mut arrival, api, 400, &reason, REFUSAL, None)),
     };
     let words = format!(
         "gets {} for {}: {}",
@@ -113,7 +113,8 @@ pub(super) fn plan(mut arrival: Arrival<'_>) -> Result<Plan, String> {
 fn refusal(
     arrival: &mut Arrival<'_>,
     api: Api,
-    (status, why): (u16, &str),
+    status: u16,
+    why: &str,
     after: Duration,
     retry_after: Option<Duration>,
 ) -> Plan {
@@ -133,8 +134,8 @@ fn serve(arrival: &mut Arrival<'_>, question: &Question) -> Result<Plan, String>
         Some(Kind::RateLimit) => Some(((429, "too many requests"), Some(RETRY_AFTER))),
         _ => None,
     };
-    if let Some((error, retry_after)) = refused {
-        return Ok(refusal(arrival, api, error, REFUSAL, retry_after));
+    if let Some(((status, why), retry_after)) = refused {
+        return Ok(refusal(arrival, api, status, why, REFUSAL, retry_after));
     }
 
     let said = say(arrival, question, &agent);
@@ -144,7 +145,7 @@ fn serve(arrival: &mut Arrival<'_>, question: &Question) -> Result<Plan, String>
         let failures = failures(&job.agents).expect("the file was checked");
         Traffic::new(job.providers.clone(), failures, arrival.seed)
     });
-    let served = traffic.serve(place, arrival.number.into(), (&thinking, tokens), arrival.now);
+    let served = traffic.serve(place, arrival.number.into(), &thinking, tokens, arrival.now);
 
     if !matches!(served, Served::Limited(_) | Served::Down(_)) {
         arrival.ledger.charge(job, tokens, agent.price);
@@ -155,13 +156,13 @@ fn serve(arrival: &mut Arrival<'_>, question: &Question) -> Result<Plan, String>
     }
     Ok(match served {
         Served::Answered(takes) => answer(arrival, question, &said, takes),
-        Served::Failed(takes) => refusal(arrival, api, (500, "an internal error"), takes, None),
+        Served::Failed(takes) => refusal(arrival, api, 500, "an internal error", takes, None),
         Served::Limited(wait) => {
-            refusal(arrival, api, (429, "too many requests"), REFUSAL, Some(wait))
+            refusal(arrival, api, 429, "too many requests", REFUSAL, Some(wait))
         }
         Served::Down(after) => {
             arrival.ledger.has_met_outage = true;
-            refusal(arrival, api, (503, "the service is down"), after, None)
+            refusal(arrival, api, 503, "the service is down", after, None)
         }
         _ => {
             arrival.ledger.failed_calls += 1;

@@ -64,8 +64,14 @@ impl Hosted {
             let own = run.printed.iter().filter(|(_, line)| line.node == JOB.index());
             let has_lost_peer =
                 [Injected::Reset, Injected::LostPeer].iter().any(|it| run.injected.contains(it));
-            let end = (ctx.elapsed(), (cause != Cause::Success).then_some(text.as_str()));
-            run.job.finish(job, end, own.map(|(_, line)| line.text.as_str()), has_lost_peer);
+            let error = (cause != Cause::Success).then_some(text.as_str());
+            run.job.finish(
+                job,
+                ctx.elapsed(),
+                error,
+                own.map(|(_, line)| line.text.as_str()),
+                has_lost_peer,
+            );
         }
         run.job.take_notes().into_iter().for_each(|note| ctx.indicate(note));
         Duty::Finish.fulfil(JOB, ctx);

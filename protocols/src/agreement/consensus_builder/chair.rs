@@ -197,7 +197,7 @@ impl ConsensusBuilder {
         // Whoever is slow still has a vote.
         let missing = ctx.cluster().n - ballots.len() as u32;
         let ballots = ballots.into_iter().filter_map(|(from, vote)| Some((from, vote?)));
-        let minutes = minutes.after((ballots.collect(), missing), ctx.config(), ctx.cluster());
+        let minutes = minutes.after(ballots.collect(), missing, ctx.config(), ctx.cluster());
         let minutes = Arc::new(minutes);
         if minutes.standing(ctx.config()) == AgreementStatus::Open {
             ctx.announce(REFINED.reached());

@@ -62,7 +62,8 @@ impl Round {
     /// What follows from these ballots on these options, of which so many are missing.
     pub(super) fn close(
         table: Vec<Choice>,
-        (ballots, missing): (BTreeMap<NodeId, Vote>, u32),
+        ballots: BTreeMap<NodeId, Vote>,
+        missing: u32,
         config: &Config,
         cluster: Cluster,
     ) -> Self {
@@ -172,12 +173,13 @@ impl Minutes {
     /// The same with another round, which these ballots make, and how many are missing.
     pub(super) fn after(
         &self,
-        ballots: (BTreeMap<NodeId, Vote>, u32),
+        ballots: BTreeMap<NodeId, Vote>,
+        missing: u32,
         config: &Config,
         cluster: Cluster,
     ) -> Self {
         let mut minutes = self.clone();
-        minutes.rounds.push(Round::close(self.table(config), ballots, config, cluster));
+        minutes.rounds.push(Round::close(self.table(config), ballots, missing, config, cluster));
         minutes
     }
 
@@ -198,7 +200,7 @@ impl Minutes {
                 let vote = self.ballot(config, self.proposals.get(voter)?)?;
                 Some((*voter, vote))
             });
-            self = self.after((ballots.collect(), missing), config, cluster);
+            self = self.after(ballots.collect(), missing, config, cluster);
         }
         self
     }

@@ -35,8 +35,8 @@ impl Invariants {
         let mut before = Minutes { proposals: minutes.proposals.clone(), rounds: Vec::new() };
         for (number, round) in minutes.rounds.iter().enumerate() {
             let table = before.table(&self.config);
-            let ballots = (round.ballots.clone(), round.missing);
-            if *round != Round::close(table, ballots, &self.config, self.cluster) {
+            let ballots = round.ballots.clone();
+            if *round != Round::close(table, ballots, round.missing, &self.config, self.cluster) {
                 return Some(format!("has a round {number} that does not follow from its ballots"));
             }
             before.rounds.push(round.clone());

@@ -141,7 +141,7 @@ fn by_ballots(config: &Config, cluster: Cluster, minutes: &Minutes) -> String {
     };
     let outcome = |cast: &[Vote]| {
         let ballots: BTreeMap<_, _> = voters.iter().copied().zip(cast.iter().copied()).collect();
-        let after = before.after((ballots, last.missing), config, cluster);
+        let after = before.after(ballots, last.missing, config, cluster);
         after.played_on(minutes, config, cluster).standing(config)
     };
     match pivot(&cast, &all, outcome, PIVOT_TRIES) {

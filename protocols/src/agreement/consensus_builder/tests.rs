@@ -189,7 +189,7 @@ fn a_record_blames_no_weight_for_ballots_that_follow_from_no_opinion() {
         crate::agreement::voting::Vote::filled(crate::algorithms::election::Form::Ranking, &other)
             .expect("few options");
     let ballots = last.ballots.keys().map(|voter| (*voter, vote)).collect();
-    forged.rounds.push(Round::close(test, (ballots, 0), &config, Cluster { n: 3 }));
+    forged.rounds.push(Round::close(test, ballots, 0, &config, Cluster { n: 3 }));
     assert_ne!(forged.standing(&config), minutes.standing(&config));
     let changed = told(&config, &forged, CHANGED);
     assert!(changed.contains("effect of the weights is unknown"), "{changed}");

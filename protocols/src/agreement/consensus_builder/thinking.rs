@@ -24,7 +24,8 @@ pub(super) struct ModelCall {
 fn call_time(rounds: usize, ctx: &Context<'_, ConsensusBuilder>) -> Option<(DurationRange, bool)> {
     call_of_round_at(
         ctx.elapsed(),
-        (ctx.me(), rounds as u64 + 1),
+        ctx.me(),
+        rounds as u64 + 1,
         ctx.load(),
         &Run::new(ctx.cluster(), ctx.seed(), ctx.groups()),
     )

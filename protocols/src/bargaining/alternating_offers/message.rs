@@ -36,7 +36,7 @@ impl sim_core::message::Message for Message {
     fn forge(&self, lie: Lie, forger: &mut Forger<'_>) -> Option<Self> {
         let mut forged = *self;
         let (Self::Offer { round, outcome } | Self::Accept { round, outcome }) = &mut forged;
-        (*round, *outcome) = negotiation::lie((*round, *outcome), lie, forger)?;
+        (*round, *outcome) = negotiation::lie(*round, *outcome, lie, forger)?;
         Some(forged)
     }
 }

@@ -23,7 +23,7 @@ impl sim_core::message::Message for Message {
     }
 
     fn forge(&self, lie: Lie, forger: &mut Forger<'_>) -> Option<Self> {
-        let (round, outcome) = negotiation::lie((self.round, self.outcome), lie, forger)?;
+        let (round, outcome) = negotiation::lie(self.round, self.outcome, lie, forger)?;
         Some(Self { round, outcome, ..*self })
     }
 }

@@ -269,7 +269,7 @@ impl Terms {
 
     /// How much of a lease has passed when it is granted. The first holder of a lock stands for one that took it at any
     /// time before the run. Where no renewals give it a phase, the random nonce of its claim does, which both ends know.
-    pub(super) fn age(self, (job, token): (Job, Token), nonce: u32) -> Duration {
+    pub(super) fn age(self, job: Job, token: Token, nonce: u32) -> Duration {
         if (job, token, self.renew) != (Job::Lock, FIRST_TOKEN, Renew::Never) {
             return Duration::ZERO;
         }

@@ -224,7 +224,7 @@ impl Keeper {
         self.observed.clear();
         let lease = self.leases.get_mut(&token).expect("only a live lease is extended");
         let terms = ctx.config().terms(lease.holder);
-        lease.until = ctx.elapsed() + (terms.lease - terms.age((lease.job, token), lease.nonce));
+        lease.until = ctx.elapsed() + (terms.lease - terms.age(lease.job, token, lease.nonce));
         self.watch_leases(ctx);
     }
 

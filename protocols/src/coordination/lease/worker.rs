@@ -77,7 +77,7 @@ impl Worker {
                 if *own == nonce =>
             {
                 let confirmed = start_of_lease(sent, ctx);
-                let age = terms(ctx).age((job, token), nonce);
+                let age = terms(ctx).age(job, token, nonce);
                 self.begin(
                     Holding { job, token, confirmed, age, is_renewing: false, steps: 0 },
                     takes,

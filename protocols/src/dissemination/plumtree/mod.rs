@@ -186,14 +186,14 @@ impl Protocol for Plumtree {
             Message::Refuse(link) => self.on_refuse(from, link),
             Message::Disconnect(link) => self.on_disconnect(from, link, ctx),
             Message::Shuffle { origin, nodes, hops } => {
-                self.on_shuffle(from, (origin, nodes, hops), ctx);
+                self.on_shuffle(from, origin, nodes, hops, ctx);
             }
             Message::ShuffleReply(nodes) => {
                 let given = std::mem::take(&mut self.views.shuffled);
                 self.take_in(&nodes, &given, ctx);
             }
             Message::Heartbeat { link, confirmed, names, heard } => {
-                self.on_heartbeat(from, link, (confirmed, heard), &names, ctx);
+                self.on_heartbeat(from, link, confirmed, heard, &names, ctx);
             }
             Message::Gossip(copy) => self.on_gossip(from, copy, ctx),
             Message::IHave(names) => self.on_names(from, &names, ctx),
@@ -244,7 +244,8 @@ impl Plumtree {
         &mut self,
         from: NodeId,
         number: LinkNumber,
-        (confirmed, heard): (u32, u32),
+        confirmed: u32,
+        heard: u32,
         names: &[Name],
         ctx: &mut Context<'_, Self>,
     ) {

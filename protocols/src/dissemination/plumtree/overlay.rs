@@ -265,7 +265,9 @@ impl Plumtree {
     pub(super) fn on_shuffle(
         &mut self,
         from: NodeId,
-        (origin, nodes, hops): (NodeId, Vec<NodeId>, u32),
+        origin: NodeId,
+        nodes: Vec<NodeId>,
+        hops: u32,
         ctx: &mut Context<'_, Self>,
     ) {
         let others = self.views.neighbours().filter(|other| ![from, origin].contains(other));

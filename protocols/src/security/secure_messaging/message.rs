@@ -103,7 +103,7 @@ impl Envelope {
         let Self { from, to, op, sent_at, sealed: Sealed { body, .. }, .. } = self;
         match body {
             Body::Text { label, .. } if !is_bound => Digest::of(&(from, op, sent_at, label)),
-            Body::Text { .. } => covered_of_text((*from, *to, *op), *sent_at, Digest::of(body)),
+            Body::Text { .. } => covered_of_text(*from, *to, *op, *sent_at, Digest::of(body)),
             _ => Digest::of(&(from, to, op, sent_at, body)),
         }
     }

@@ -344,7 +344,7 @@ impl Agent {
     /// Whether most of the jury about somebody warned of it; a new one is drawn now and then.
     fn hear_jury(&mut self, whom: NodeId, size: usize, ctx: &mut Context<'_>) -> bool {
         let (me, now, lasts) = (ctx.me(), ctx.elapsed(), ctx.config().freshness);
-        let drawn = self.watch.draw_jury((whom, me), size, (now, lasts), ctx.random());
+        let drawn = self.watch.draw_jury(whom, me, size, now, lasts, ctx.random());
         if let Some((pool, jury)) = drawn {
             ctx.indicate(Indication::Drawn { pool, jury });
         }

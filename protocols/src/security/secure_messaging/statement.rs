@@ -14,11 +14,7 @@ pub(super) const FRAME_BYTES: u32 = 4 + 4 + 8 + 8;
 
 /// What the signature of a letter covers that is a message: who says to whom in which slot, when,
 /// and a digest of what.
-pub(super) fn covered_of_text(
-    (from, to, op): (NodeId, NodeId, OpId),
-    sent_at: Time,
-    text: u64,
-) -> u64 {
+pub(super) fn covered_of_text(from: NodeId, to: NodeId, op: OpId, sent_at: Time, text: u64) -> u64 {
     Digest::of(&(from, to, op, sent_at, "text", text))
 }
 
@@ -53,7 +49,7 @@ impl Statement {
     pub fn is_genuine(&self, authority: PublicKey) -> bool {
         let Self { from, to, op, sent_at, text, certificate, signature } = self;
         let key = certificate.key();
-        let covered = covered_of_text((*from, *to, *op), *sent_at, *text);
+        let covered = covered_of_text(*from, *to, *op, *sent_at, *text);
         // When it was good does not matter for what was signed with it.
         certificate.check(authority, certificate.not_after(), Duration::ZERO).is_ok()
             && key.owner == *from

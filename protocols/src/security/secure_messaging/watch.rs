@@ -124,9 +124,11 @@ impl Watch {
     /// the last one was drawn longer than `lasts` ago. Gives what it was drawn from, and the jury.
     pub(super) fn draw_jury(
         &mut self,
-        (whom, but): (NodeId, NodeId),
+        whom: NodeId,
+        but: NodeId,
         size: usize,
-        (now, lasts): (Time, Duration),
+        now: Time,
+        lasts: Duration,
         rng: &mut Draw,
     ) -> Option<(Vec<PublicKey>, Vec<PublicKey>)> {
         if self.juries.get(&whom).is_some_and(|(drawn, _)| now.since(*drawn) <= lasts) {

@@ -61,7 +61,7 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
             for (at, measure) in own.iter().enumerate() {
                 let corner = (MARGIN + at as f64 * width, top);
                 let room = Rect::within(corner, (width - MARGIN - 6.0, HEAD + height), 0.0);
-                paint(sheet, room, (summary, measure), &x)?;
+                paint(sheet, room, summary, measure, &x)?;
             }
             Ok(())
         }));
@@ -71,12 +71,7 @@ pub(super) fn form(summary: &Summary, canvas: f64) -> Option<Form<'_>> {
     Some(Form { title: format!("{} by {}", Summary::names(&measures), summary.by), caption, bands })
 }
 
-fn paint(
-    sheet: &Sheet<'_>,
-    room: Rect,
-    (summary, measure): (&Summary, &Measure),
-    x: &Scale,
-) -> Drawn {
+fn paint(sheet: &Sheet<'_>, room: Rect, summary: &Summary, measure: &Measure, x: &Scale) -> Drawn {
     let limits = measure.limits.iter().map(|(limit, _)| *limit);
     let most = measure.extent().chain(limits.clone()).fold(0.0, f64::max);
     let (factor, unit) = measure.unit(most);

@@ -138,7 +138,7 @@ pub(super) fn compare(
         studies.push((study, runs));
     }
     let results = Vec::from_iter(studies.iter().map(|(study, runs)| study.judge(runs)));
-    let grid = Grid::new((&lineup, frontier.as_ref()), &coordinators, &cases, &results);
+    let grid = Grid::new(&lineup, frontier.as_ref(), &coordinators, &cases, &results);
     let status = advice::status(&grid);
 
     let command = format!(
@@ -151,7 +151,7 @@ pub(super) fn compare(
     }
     let page = match args.no_figures {
         #[cfg(feature = "charts")]
-        false => page::write(&grid, (&studies[0].0.plan, &command), args, terminal)?,
+        false => page::write(&grid, &studies[0].0.plan, &command, args, terminal)?,
         _ => None::<std::path::PathBuf>,
     };
     if format == Format::Json {

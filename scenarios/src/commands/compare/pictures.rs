@@ -25,8 +25,11 @@ pub(super) fn folder(args: &CompareArgs, id: &str) -> Result<Folder, Error> {
 /// Returns where the page is, and the error of a file that was asked for.
 pub(super) fn write(
     args: &CompareArgs,
-    (compared, plan): (&Compared<'_>, Option<&Plan>),
-    (screen, extra, command): (Screen, &Checked, &str),
+    compared: &Compared<'_>,
+    plan: Option<&Plan>,
+    screen: Screen,
+    extra: &Checked,
+    command: &str,
     terminal: &mut Terminal,
 ) -> (Option<PathBuf>, Result<(), Error>) {
     let name = |text: &String| {
@@ -86,8 +89,7 @@ pub(super) fn write(
         worst_run: None,
     };
     let written = folder(args, &id).and_then(|folder| {
-        crate::base::pool::pool(jobs)?
-            .install(|| page::write(folder.dir(), brief, (compared, plan)))
+        crate::base::pool::pool(jobs)?.install(|| page::write(folder.dir(), brief, compared, plan))
     });
     let chart = chart.unwrap_or(Ok(()));
     match written {

@@ -65,7 +65,7 @@ pub(super) fn unmet(
     let look = |_: &[Probe]| stopped.store(watch.is_stopped(), Ordering::Relaxed);
     let runner = Runner { stopped: &stopped, ..Runner::new(jobs, terminal) };
     let mut violations = Violations { scenario, has_any: false };
-    let runs = watched((1, &stopped), &look, |_| study.run(&runner, &mut violations))?;
+    let runs = watched(1, &stopped, &look, |_| study.run(&runner, &mut violations))?;
 
     let findings = &study.judge(&runs).findings[0];
     // The search is undecided too if it is stopped before its first run, and says why.

@@ -91,7 +91,8 @@ impl FailureFolder {
     /// The folder of this scenario without its earlier failure, or a new one: `failure`, `failure-2` and so on.
     pub(super) fn claim(
         out: &Path,
-        (scenario, stem): (&Scenario, &str),
+        scenario: &Scenario,
+        stem: &str,
         case: Option<&Path>,
         seed: u64,
     ) -> Result<Self, Error> {
@@ -148,13 +149,10 @@ pub(crate) fn keep_cancelled<'a>(
 ) -> Option<String> {
     let mut all = points.into_iter().filter_map(|point| point.simulation.programs());
     let (programs, (seed, time)) = all.find_map(|it| Some((it, it.cancelled()?)))?;
-    let written =
-        FailureFolder::claim(out, (scenario, INTERRUPTED), None, seed).and_then(|folder| {
-            let dir = folder.dir.clone();
-            folder
-                .fill(|dir| programs.export(seed, dir).map_err(Error::io("write", dir)))
-                .map(|()| dir)
-        });
+    let written = FailureFolder::claim(out, scenario, INTERRUPTED, None, seed).and_then(|folder| {
+        let dir = folder.dir.clone();
+        folder.fill(|dir| programs.export(seed, dir).map_err(Error::io("write", dir))).map(|()| dir)
+    });
     let run = format!("the run with seed {seed} was ended at {:.3} s", time.as_millis_f64() / 1e3);
     Some(match written {
         Ok(dir) => format!("{run}; its logs are in {}", dir.display()),

@@ -194,9 +194,11 @@ pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searc
     // The runs that tell a failure may outlast the time of the search, but no interruption.
     let mut searched = None;
     let stopwatch = Stopwatch::start();
-    crate::runs::watch::watched((1, options.interrupted), &|_| {}, |probes| {
-        let subject = (&task, kinds.as_deref(), budget);
-        probes[0].watch(|| searched = Some(search_and_tell(scenario, subject, &watch, options)))
+    crate::runs::watch::watched(1, options.interrupted, &|_| {}, |probes| {
+        probes[0].watch(|| {
+            searched =
+                Some(search_and_tell(scenario, &task, kinds.as_deref(), budget, &watch, options));
+        });
     });
 
     let mut searched = searched.expect("the search was made")?;
@@ -206,7 +208,9 @@ pub(crate) fn search(scenario: &Scenario, options: &Options<'_>) -> Result<Searc
 
 fn search_and_tell(
     scenario: &Scenario,
-    (task, kinds, budget): (&Task, Option<&[&'static str]>, Budget),
+    task: &Task,
+    kinds: Option<&[&'static str]>,
+    budget: Budget,
     watch: &Watch<'_>,
     options: &Options<'_>,
 ) -> Result<Searched, Error> {
@@ -215,7 +219,7 @@ fn search_and_tell(
     let mut keep_evidence = |Finding { run, kept, .. }: &Finding| {
         let (case, seed) =
             (kept.as_ref().and_then(|kept| kept.file.as_deref().ok()), run.case.seed);
-        if let Ok(folder) = FailureFolder::claim(options.out, (scenario, FAILURE), case, seed) {
+        if let Ok(folder) = FailureFolder::claim(options.out, scenario, FAILURE, case, seed) {
             let dir = folder.dir.clone();
             early =
                 folder.fill(|dir| write_evidence(&run.case.point, seed, dir)).ok().map(|()| dir);
@@ -227,7 +231,7 @@ fn search_and_tell(
 
     let invalid =
         |text: String| Error::Invalid(format!("error: {}: {text}", clean(&scenario.shown)));
-    let report = client.search((scenario, options.edits), kinds, budget).map_err(invalid)?;
+    let report = client.search(scenario, options.edits, kinds, budget).map_err(invalid)?;
     let status = report.status();
     let cancelled = report
         .cancelled
@@ -329,7 +333,7 @@ fn tell_failure(
     let trace = |file: &Path| trace_command(file, seed, options.edits);
     let kept = found.counterexample.as_ref().map(|case| case.file.as_deref().ok());
     let claim =
-        || kept.map(|case| FailureFolder::claim(options.out, (scenario, FAILURE), case, seed));
+        || kept.map(|case| FailureFolder::claim(options.out, scenario, FAILURE, case, seed));
     let describe = |dir: Result<&Path, &Error>| match dir {
         Ok(dir) => (format!("folder  {}", dir.display()), dir.join(STORY).display().to_string()),
         Err(error) => (format!("no folder: {error}"), "-o DIR".to_owned()),

@@ -147,7 +147,7 @@ fn without_quorum(point: &Point, shortfall: &str) -> Cause {
 }
 
 fn has_split(run: &Outcome) -> bool {
-    run.marks.iter().any(|(name, times)| SPLIT_VOTES.contains(name) && *times > 0)
+    run.marks.iter().any(|it| SPLIT_VOTES.contains(&it.name) && it.count > 0)
 }
 
 /// What took the time in the run with the `longest` outage.

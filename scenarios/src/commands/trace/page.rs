@@ -33,9 +33,9 @@ pub(super) fn write(
     let mut run = TracedRun::of(point, *seed)?;
     run.outcome = judged(run.outcome, &expected_at(&scenario.expectations, *place, point));
     let (explained, outcome) = (run.excerpt(point)?, &run.outcome);
-    let unmet = unmet_limits((scenario, *place), point, outcome);
+    let unmet = unmet_limits(scenario, *place, point, outcome);
     let text = text_of(scenario, point, *seed)?;
-    let html = run_page::html(point, outcome, &explained, &unmet, [again, &text])?;
+    let html = run_page::html(point, outcome, &explained, &unmet, again, &text)?;
     if let Some(folder) = file.parent().filter(|it| !it.as_os_str().is_empty()) {
         std::fs::create_dir_all(folder).map_err(Error::io("create", folder))?;
     }

@@ -28,7 +28,7 @@ pub(crate) fn corrected(mut found: ClaimResult, claim: &Claim, all: &[Tried]) ->
 
     for Tried { case, point, aggregate } in all {
         let words = case.words();
-        let mut own = of_point(claim, 0, (std::slice::from_ref(point), &[aggregate]), &[]);
+        let mut own = of_point(claim, 0, std::slice::from_ref(point), &[aggregate], &[]);
         let is_worse = match (own.answer, case.guessed) {
             _ if aggregate.runs == 0 => {
                 own = ClaimResult::new(Answer::Open, format!("no run was made with {words}"));

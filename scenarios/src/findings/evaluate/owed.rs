@@ -29,7 +29,8 @@ pub(super) fn corrected(
     found: ClaimResult,
     claim: &Claim,
     at: usize,
-    (points, aggregates): (&[Point], &[&Aggregate]),
+    points: &[Point],
+    aggregates: &[&Aggregate],
 ) -> ClaimResult {
     if !claim.is_of_pass() || matches!(found.answer, Answer::Broken(_)) {
         return found;
@@ -67,7 +68,7 @@ pub(super) fn corrected(
 pub(crate) fn of_run(point: &Point, aggregate: &Aggregate) -> Option<ClaimResult> {
     let (passed, claim) =
         (ClaimResult::new(Answer::Holds, ""), Claim::Sound { waived: Vec::new() });
-    let found = corrected(passed, &claim, 0, (std::slice::from_ref(point), &[aggregate]));
+    let found = corrected(passed, &claim, 0, std::slice::from_ref(point), &[aggregate]);
     found.debt.is_some_and(|debt| debt != Debt::Durability).then_some(found)
 }
 

@@ -32,7 +32,8 @@ pub(super) struct File<'a> {
 
 impl<'a> File<'a> {
     pub(super) fn open(
-        (shown, input): (&str, &Input<'a>),
+        shown: &str,
+        input: &Input<'a>,
         options: &Options,
         is_joined: bool,
     ) -> Result<Self, Wrong> {

@@ -60,7 +60,7 @@ pub(super) fn recognise(
         return inspect::read(source, document, input, options);
     }
     if first.at("doc_id").is_some() && first.at("filtered_resps").is_some() {
-        return lm_eval::read(source, (shown, input), options);
+        return lm_eval::read(source, shown, input, options);
     }
     Ok(Harness::default())
 }

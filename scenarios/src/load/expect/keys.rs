@@ -134,7 +134,8 @@ pub(crate) fn schema(generator: &mut SchemaGenerator) -> Schema {
 pub(crate) fn read(
     settings: &Settings,
     index: usize,
-    (axes, points): (&[Axis], &[Point]),
+    axes: &[Axis],
+    points: &[Point],
     root: &Settings,
 ) -> Result<Expectation, Diagnostic> {
     let (condition, settings) = (condition(settings, axes, points)?, &settings.split(&["where"]).1);

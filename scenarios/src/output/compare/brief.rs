@@ -18,7 +18,8 @@ pub(crate) fn screen(
     compared: &Compared<'_>,
     conclusions: &[Concluded],
     extra: &Checked,
-    (plan, gate): (Option<&Plan>, &Gate<'_>),
+    plan: Option<&Plan>,
+    gate: &Gate<'_>,
     is_whole: bool,
 ) -> Screen {
     let mut screen = Screen::default();

@@ -50,7 +50,8 @@ fn size_of_difference(compared: &Compared<'_>) -> Option<String> {
 pub(crate) fn write(
     dir: &Path,
     mut brief: Brief,
-    (compared, plan): (&Compared<'_>, Option<&Plan>),
+    compared: &Compared<'_>,
+    plan: Option<&Plan>,
 ) -> Result<PathBuf, Error> {
     if let Some(sentence) = size_of_difference(compared) {
         brief.screen.say_below(Mark::Figures.symbol(), sentence);

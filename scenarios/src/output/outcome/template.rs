@@ -340,7 +340,7 @@ fn measured(findings: &Findings<'_>, at: usize, metric: &'static str) -> Cell {
     let declared = columns::declared(point).into_iter().find(|column| column.metric == metric);
     let mut column: Column = declared.unwrap_or_else(|| columns::of_metric(metric));
     column.absent = Some("not measured");
-    cell(&column, (point, &findings.aggregates[at]), true)
+    cell(&column, point, &findings.aggregates[at], true)
 }
 
 /// The value of a metric, or its lowest and highest one.

@@ -34,13 +34,25 @@ use crate::team::roles::KEPT_BALLOTS;
 /// The most expectations that get a line.
 const CHECKS: usize = 3;
 
-/// The screen without its last lines, and its table. `cause` is the failure that it explains.
+/// What a screen tells besides the findings.
+#[derive(Clone, Copy)]
+pub(crate) struct Details<'a> {
+    /// The failure that it explains.
+    pub(crate) cause: Option<&'a Failure>,
+    pub(crate) held_out: Option<&'a HeldOut>,
+    /// How many further runs it may make.
+    pub(crate) budget: Option<Budget>,
+    /// What further runs have shown.
+    pub(crate) extra: &'a Checked,
+}
+
+/// The screen without its last lines, and its table.
 pub(crate) fn screen(
     findings: &Findings<'_>,
     summary: &Summary,
-    (cause, held_out): (Option<&Failure>, Option<&HeldOut>),
-    (budget, extra): (Option<Budget>, &Checked),
+    details: Details<'_>,
 ) -> (Screen, Table) {
+    let Details { cause, held_out, budget, extra } = details;
     let (mut screen, table) = opening(findings, summary, cause, budget);
     let deciding = extra.deciding();
     if let Some(failure) = cause {

@@ -259,11 +259,7 @@ fn take_regions(rows: &mut [Vec<String>], table: &Table) -> Vec<Vec<String>> {
 
 /// The table of a first screen.
 pub(super) fn of(findings: &Findings<'_>, budget: Option<Budget>) -> Table {
-    Table::of(
-        findings,
-        &shown(findings, ROWS),
-        (findings.aggregates.len() <= REGIONAL_ROWS, budget),
-    )
+    Table::of(findings, &shown(findings, ROWS), findings.aggregates.len() <= REGIONAL_ROWS, budget)
 }
 
 /// A sentence for the outcome, if the runs without the fault have at least a tenth of a harm.
@@ -328,7 +324,7 @@ pub(super) fn add(
 
 /// The table with a column for each region, however wide; empty where there are none.
 pub(crate) fn regions(findings: &Findings<'_>) -> Vec<String> {
-    let table = Table::of(findings, &shown(findings, SHOWN), (true, None));
+    let table = Table::of(findings, &shown(findings, SHOWN), true, None);
     let Some(first) = table.columns.iter().position(|column| of_place(column.metric).is_some())
     else {
         return Vec::new();

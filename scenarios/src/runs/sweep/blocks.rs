@@ -36,14 +36,15 @@ const MOST_SECONDS: f64 = 0.5;
 
 /// As [`super::sweep`], where the threads turn each run into what `take` needs: only the caller takes them.
 pub(crate) fn sweep_with<T: Send>(
-    (work, status): (&Work<'_>, Status<'_>),
+    work: &Work<'_>,
+    status: Status<'_>,
     places: Range<u64>,
     kept: &mut Kept,
     prepare: &(dyn Fn(RunResult) -> T + Sync),
     take: TakePrepared<'_, T>,
 ) -> Result<u64, Error> {
     keep_memory();
-    watched((work.jobs, work.stopped), status, |probes| {
+    watched(work.jobs, work.stopped, status, |probes| {
         let makers = Makers {
             work,
             probes,

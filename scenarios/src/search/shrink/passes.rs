@@ -140,7 +140,7 @@ impl Shrinker<'_> {
         let case = |seed: &u64| {
             // The seeds can be millions, and an interruption must not wait for them.
             let seed = (!(self.rules.is_stopped)()).then_some(*seed)?;
-            self.case(&self.best.document, &point, (seed, &work))
+            self.case(&self.best.document, &point, seed, &work)
         };
         let mut cases: Vec<FailingCase> =
             seeds.par_iter().with_max_len(1).filter_map(case).collect();

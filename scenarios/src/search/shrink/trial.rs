@@ -130,7 +130,7 @@ impl Shrinker<'_> {
             // Who fails in the beginning fails after no event.
             Allow::Fewer => self.best.events.checked_sub(1)?,
         };
-        let case = |seed| self.case(candidate, &point, (seed, work));
+        let case = |seed| self.case(candidate, &point, seed, work);
         let is_small = |case: &FailingCase| {
             case.events <= most
                 && (!self.policy.shrinks_requests_first || case.operations <= self.best.operations)
@@ -183,7 +183,8 @@ impl Shrinker<'_> {
         &self,
         document: &Json,
         point: &Point,
-        (seed, work): (u64, &AtomicU64),
+        seed: u64,
+        work: &AtomicU64,
     ) -> Option<FailingCase> {
         let (outcome, events) = self.probe.watch(|| counted(point.simulation.as_ref(), seed))?;
         let outcome = judged(outcome, &self.expected);

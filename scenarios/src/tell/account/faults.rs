@@ -55,13 +55,18 @@ pub(super) fn needed(
     focus: Focus,
 ) -> String {
     let mut before = Vec::from_iter(outcome.strikes.iter().filter(|it| it.at <= violation.at));
-    before.retain(|it| it.injected.nodes().is_none_or(|nodes| !nodes.is_empty()));
+    before.retain(|it| it.has_target());
     if let Focus::Operations { from, to } = focus {
         before.retain(|it| it.at <= to);
         let mut during = before.clone();
         during.retain(|it| it.ended.is_none_or(|end| end >= from));
         if !during.is_empty() {
+            // Faults that end a program or lose writes are the likeliest causes.
+            during.sort_by_key(|it| {
+                !matches!(it.injected, Injected::OnNodes { effect: Effect::Down, .. })
+            });
             let later = during.split_off(during.len().min(MOST_STRIKES)).len();
+            during.sort_by_key(|it| it.at);
             let more = if later > 0 { format!(", and {later} more") } else { String::new() };
             return format!(
                 "Faults during and between these operations: {}{more}.",

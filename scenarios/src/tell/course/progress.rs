@@ -158,7 +158,7 @@ impl ProgressLog {
             Measured::Attacks if !nodes.byzantine.is_empty() => successful_attacks(outcome, end),
             _ => {
                 let latencies =
-                    || outcome.latencies.iter().map(|(_, latency)| latency.as_nanos()).collect();
+                    || outcome.latencies.iter().map(|it| it.lasted.as_nanos()).collect();
                 let ordinary = ordinary.unwrap_or_else(|| served::ordinary_among(latencies()));
                 flow(
                     if service.is_of_writes { "writes" } else { "answers" },

@@ -192,7 +192,7 @@ impl Run<'_> {
             held: breach.assumptions_held,
             steps: used.iter().filter(|at| shown.contains(at)).map(|at| at - shown.start).collect(),
         });
-        let faults = outcome.strikes.iter().map(|strike| {
+        let faults = outcome.strikes.iter().filter(|it| it.has_target()).map(|strike| {
             let is_lie = strike.injected.nodes_with(Effect::Byzantine).is_some();
             let struck = strike.injected.nodes();
             let struck = struck.map(|nodes| nodes.iter().map(|node| lane(&lanes, node)).collect());

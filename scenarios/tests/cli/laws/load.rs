@@ -15,7 +15,7 @@ const WORDS: [&str; 6] = ["delay=200ms", "crash", "pause", "one-way", "clog", "p
 
 /// The time of the last request that was answered.
 fn last_request(outcome: &Outcome) -> Time {
-    outcome.latencies.iter().map(|(start, _)| *start).max().unwrap_or(Time::ZERO)
+    outcome.latencies.iter().map(|it| it.start).max().unwrap_or(Time::ZERO)
 }
 
 /// Whether answers show how long the load lasts. `secure-messaging` refuses what is older than its `status_age` of

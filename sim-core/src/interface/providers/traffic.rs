@@ -142,7 +142,8 @@ impl Traffic {
         &mut self,
         agent: usize,
         number: u64,
-        (thinking, tokens): (&CallTime, u64),
+        thinking: &CallTime,
+        tokens: u64,
         now: Time,
     ) -> Served {
         let mut fates = self.call(agent, number, thinking).fates.without_timeout();

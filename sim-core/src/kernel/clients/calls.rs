@@ -41,7 +41,9 @@ fn of_agent<T: Copy>(list: &[T], agent: usize) -> Option<T> {
 impl Calls {
     /// `None` if clients call no model.
     pub(super) fn new(
-        (settings, failures, providers): (ModelCalls, CallFailures, Providers),
+        settings: ModelCalls,
+        failures: CallFailures,
+        providers: Providers,
         seed: u64,
         clients: usize,
         start: Time,

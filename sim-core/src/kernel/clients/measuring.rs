@@ -3,6 +3,7 @@
 use super::{Caller, Clients, Operation, Stage};
 use crate::interface::workload::ClientsAt;
 use crate::results::outcome::RegionRequests;
+use crate::results::outcome::Waited;
 use crate::values::id::{ClientId, NodeId, NodeSet, OpId};
 use crate::values::time::{Duration, Time};
 
@@ -158,7 +159,7 @@ impl Clients {
                     Stage::Abandoned if !self.has_waited(&operation, deadline) => continue,
                     Stage::Abandoned | Stage::GivenUp | Stage::Waiting => &mut own.open,
                 };
-                list.push((operation.started, waited));
+                list.push(Waited { start: operation.started, lasted: waited });
             }
         }
         all

@@ -29,7 +29,8 @@ impl Clients {
     pub(crate) fn classify(
         &mut self,
         op: OpId,
-        (replicas, is_write): (Option<u32>, bool),
+        replicas: Option<u32>,
+        is_write: bool,
         place: Place,
     ) {
         self.has_replica_groups |= replicas.is_some();

@@ -1,5 +1,6 @@
 //! The trend of the backlog of a run that has ended.
 
+use crate::results::outcome::Waited;
 use crate::results::progress::Trend;
 use crate::values::time::{Duration, Time};
 
@@ -7,17 +8,13 @@ use crate::values::time::{Duration, Time};
 const EARLIEST: f64 = 1.0 / 64.0;
 
 /// Judges a load by the start and latency of the requests that were answered, and the starts of the others.
-pub(super) fn trend(
-    answered: &[(Time, Duration)],
-    unanswered: &[Time],
-    [from, to]: [Time; 2],
-) -> Trend {
+pub(super) fn trend(answered: &[Waited], unanswered: &[Time], [from, to]: [Time; 2]) -> Trend {
     // The start and the end of each wait, as shares of the load.
     let share = |time: Duration| time.as_nanos() as f64 / to.since(from).as_nanos() as f64;
     let waits = || {
-        let answered = answered.iter().map(|(start, latency)| {
-            let start = share(start.since(from));
-            (start, start + share(*latency))
+        let answered = answered.iter().map(|waited| {
+            let start = share(waited.start.since(from));
+            (start, start + share(waited.lasted))
         });
         answered.chain(unanswered.iter().map(|start| (share(start.since(from)), 1.0)))
     };

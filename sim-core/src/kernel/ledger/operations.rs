@@ -6,6 +6,7 @@ use super::backlog;
 use super::timeline::Timeline;
 use crate::kernel::clients::Measured;
 use crate::results::outcome::Measure;
+use crate::results::outcome::Waited;
 use crate::results::progress::Trend;
 use crate::values::time::{Duration, Time};
 
@@ -19,7 +20,7 @@ pub(super) struct Operations {
     pub(super) refused: u64,
     refused_waits: Duration,
     /// Intended start and latency of those that were answered as done.
-    pub(super) latencies: Vec<(Time, Duration)>,
+    pub(super) latencies: Vec<Waited>,
     pub(super) first_answer: Option<Time>,
     last_answer: Option<Time>,
     /// How many were answered before the first fault; `None` until it begins.
@@ -94,7 +95,7 @@ impl Operations {
             self.refused += u64::from(self.is_warm(started));
             self.refused_waits = self.refused_waits + now.since(started);
         } else {
-            self.latencies.push((started, now.since(started)));
+            self.latencies.push(Waited { start: started, lasted: now.since(started) });
             self.first_answer.get_or_insert(now);
             self.last_answer = Some(now);
             self.start_up_ends.get_or_insert(now);
@@ -102,7 +103,7 @@ impl Operations {
     }
 
     /// Notes whose operation was just settled as done. Until its first answer, a client waits for a leader, or looks for it.
-    pub(super) fn note_client(&mut self, now: Time, (client, started): (usize, Time)) {
+    pub(super) fn note_client(&mut self, now: Time, client: usize, started: Time) {
         let Some(all) = self.has_answer.as_mut().filter(|_| self.calm.is_none()) else { return };
         if all.len() <= client {
             all.resize(client + 1, false);
@@ -146,10 +147,10 @@ impl Operations {
         let due = |started: Time| started.checked_add(patience).is_some_and(|due| due <= end);
         let mut answered = Cow::from(&self.latencies[..]);
         if self.warm.is_some() {
-            answered.to_mut().retain(|(started, _)| self.is_warm(*started));
+            answered.to_mut().retain(|it| self.is_warm(it.start));
         }
         let cold = (self.latencies.len() - answered.len()) as u64;
-        let total = answered.iter().fold(Duration::ZERO, |sum, (_, latency)| sum + *latency);
+        let total = answered.iter().fold(Duration::ZERO, |sum, it| sum + it.lasted);
         // Where most requests are first ones, these are what was to be measured.
         let is_left_out = self.warm.is_none() && 2 * self.of_start_up <= answered.len();
         let of_start_up = if is_left_out { self.of_start_up } else { 0 };
@@ -170,7 +171,7 @@ impl Operations {
                 }
             }
         }
-        for (started, latency) in &self.latencies {
+        for Waited { start: started, lasted: latency } in &self.latencies {
             let ended = started.checked_add(*latency);
             waits.late.asked += late(*started);
             waits.late.answered += ended.map_or(0.0, late);
@@ -220,7 +221,7 @@ impl Operations {
 
     /// How many answers came in a second of a time.
     pub(super) fn throughput(&self, [from, to]: [Time; 2]) -> Measure {
-        let ended = self.latencies.iter().filter_map(|(start, it)| start.checked_add(*it));
+        let ended = self.latencies.iter().filter_map(|it| it.start.checked_add(it.lasted));
         let answers = ended.filter(|at| (from..=to).contains(at)).count();
         Measure::Value(answers as f64 * self.batch * 1e9 / to.since(from).as_nanos() as f64)
     }
@@ -230,7 +231,7 @@ impl Operations {
         let Some(from) = self.warm.or(self.first_answer).filter(|from| *from < to) else {
             return Measure::None;
         };
-        let ended = self.latencies.iter().filter_map(|(start, it)| start.checked_add(*it));
+        let ended = self.latencies.iter().filter_map(|it| it.start.checked_add(it.lasted));
         let answers = ended.fold(0.0, |sum, at| sum + weight(at, [from, to]));
         let slope = answers * self.batch * 1e9 / to.since(from).as_nanos() as f64;
 
@@ -262,7 +263,8 @@ fn weight(at: Time, [from, to]: [Time; 2]) -> f64 {
 /// The median latency of some operations: of those that were answered, and of those whose clients lost
 /// patience, with how long they had waited.
 pub(crate) fn median([answered, lost]: [Vec<Duration>; 2]) -> Measure {
-    let answered = answered.into_iter().map(|latency| (Time::ZERO, latency)).collect();
+    let answered =
+        answered.into_iter().map(|lasted| Waited { start: Time::ZERO, lasted }).collect();
     let longest = lost.iter().copied().max().unwrap_or_default();
     Waits { answered, lost: lost.len(), longest, ..Waits::default() }.median()
 }
@@ -271,7 +273,7 @@ pub(crate) fn median([answered, lost]: [Vec<Duration>; 2]) -> Measure {
 #[derive(Default)]
 pub(super) struct Waits<'a> {
     /// The start and latency of those that were answered as done.
-    pub(super) answered: Cow<'a, [(Time, Duration)]>,
+    pub(super) answered: Cow<'a, [Waited]>,
     /// So many of the first ones are part of the start-up, and of no figure of latency.
     of_start_up: usize,
     /// The sum of all.
@@ -302,7 +304,7 @@ impl Waits<'_> {
     /// The mean latency; a lower bound, if some were lost.
     pub(super) fn mean(&self) -> Measure {
         let (early, steady) = self.answered.split_at(self.of_start_up);
-        let total = early.iter().fold(self.total, |sum, (_, it)| sum.saturating_sub(*it));
+        let total = early.iter().fold(self.total, |sum, it| sum.saturating_sub(it.lasted));
         let answered = steady.len();
         match (answered + self.lost, self.lost) {
             (0, _) => Measure::None,
@@ -341,12 +343,12 @@ impl Waits<'_> {
 
 /// The latency that would be at this place if they were sorted. Of many, no copy is made: each pass halves the range
 /// in which it lies eight times.
-fn nth_shortest(latencies: &[(Time, Duration)], mut place: usize) -> Option<Duration> {
+fn nth_shortest(latencies: &[Waited], mut place: usize) -> Option<Duration> {
     const MOST_COPIED: usize = 1 << 16;
     if place >= latencies.len() {
         return None;
     }
-    let all = || latencies.iter().map(|(_, latency)| latency.as_nanos());
+    let all = || latencies.iter().map(|it| it.lasted.as_nanos());
     if place + 1 == latencies.len() {
         return all().max().map(Duration::from_nanos);
     }
@@ -384,9 +386,10 @@ mod tests {
         let (many, more) = sampling::size((70_000, 100_000), (200_000, 300_000));
         for (count, spread) in [(1, 1), (1_000, 1 << 40), (many, 1), (many, 3), (more, 1 << 30)] {
             let mut latency = |at| if at == 7 { u64::MAX } else { 900 + random.below(spread) };
-            let all: Vec<_> =
-                (0..count).map(|at| (Time::ZERO, Duration::from_nanos(latency(at)))).collect();
-            let mut sorted: Vec<Duration> = all.iter().map(|(_, latency)| *latency).collect();
+            let all: Vec<_> = (0..count)
+                .map(|at| Waited { start: Time::ZERO, lasted: Duration::from_nanos(latency(at)) })
+                .collect();
+            let mut sorted: Vec<Duration> = all.iter().map(|it| it.lasted).collect();
             sorted.sort_unstable();
             for place in [0, count / 2, count * 99 / 100, count - 1, count] {
                 assert_eq!(

@@ -41,7 +41,7 @@ impl World<'_> {
                 Nemesis::resolve(against, &view, view.up, &mut draw)
             }
         };
-        self.write_corrupt(active, &conduct, [&fresh, &again], &against);
+        self.write_corrupt(active, &conduct, &fresh, &again, &against);
         if conduct.strategy == Strategy::Amnesia {
             // A body that began anew is the same mouth.
             again.iter().for_each(|node| self.rebuild(node, &conduct, &against));

@@ -11,8 +11,9 @@ use crate::checking::meaning::{Described, steady};
 use crate::environment::setup::Gst;
 use crate::interface::problem::Span;
 use crate::kernel::ledger::{self, Books};
+use crate::kernel::service::Look;
 use crate::kernel::usage::Usage;
-use crate::results::outcome::{Measure, Metric, ViolationEvent};
+use crate::results::outcome::{Measure, Measurement, ViolationEvent};
 use crate::results::places::place_metrics;
 use crate::values::id::NodeSet;
 use crate::values::id::{ClientId, NodeId, OpId};
@@ -31,7 +32,7 @@ const LOOKS_AT_REST: u64 = 16;
 /// What was measured.
 pub(super) struct Measures {
     pub(super) books: Books,
-    pub(super) gauges: Vec<(&'static Metric, Measure)>,
+    pub(super) gauges: Vec<Measurement>,
     pub(super) curves: Vec<CurvePoint>,
 }
 
@@ -76,7 +77,8 @@ impl World<'_> {
     fn look(&mut self) {
         let end = self.moment_of_look();
         self.clients.pass_over(self.service.last_answer);
-        let moment = (self.now, self.gst.unwrap_or(self.now), end.patience);
+        let moment =
+            Look { now: self.now, calm: self.gst.unwrap_or(self.now), patience: end.patience };
         let waiting = |client, after| self.waiting(client, after, &end.core);
         let staying = || self.staying(&end.core);
         let mut service = self.service.clone();
@@ -201,7 +203,8 @@ impl World<'_> {
         let latency = |place| ledger::median(self.clients.waits_in(place, self.now));
         let late = places().map(|place| place.map_or(Measure::None, latency));
         let of_places = early.chain(late);
-        let gauges = own.chain(place_metrics(self.setup).into_iter().zip(of_places)).collect();
+        let gauges = own.chain(place_metrics(self.setup).into_iter().zip(of_places));
+        let gauges = gauges.map(|(metric, measure)| Measurement { metric, measure }).collect();
         self.measured = Some(Measures { books, gauges, curves: reading.points });
     }
 
@@ -222,7 +225,7 @@ impl World<'_> {
             false => self.ledger.lend(),
         };
         let (open, load) = (self.clients.open(end.at), self.clients.load_span(end.at));
-        let mut books = ledger.close((end.at, &gone), self.clients.patience(), open, load);
+        let mut books = ledger.close(end.at, &gone, self.clients.patience(), open, load);
         if !is_recounted {
             self.ledger.take_back(&mut books);
         }

@@ -111,7 +111,7 @@ impl World<'_> {
     #[cold]
     pub(super) fn show_send(&mut self, instance: InstanceId, ends: Ends, message: MessageId) {
         match &mut self.recording.milestones {
-            Some(milestones) => milestones.sent(self.now, [ends.from, ends.to], message.kind()),
+            Some(milestones) => milestones.sent(self.now, ends.from, ends.to, message.kind()),
             None => self.show_message(StepKind::Send, instance, ends, message),
         }
     }

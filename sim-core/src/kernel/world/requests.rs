@@ -105,7 +105,7 @@ impl World<'_> {
             let replicas = self.protocol.replica_group(op, self.common.cluster);
             // Only a write carries a value to its node.
             let is_write = self.protocol.application().request_payloads(op) > 0;
-            self.clients.classify(op, (replicas, is_write), self.network.clients.place(op.client));
+            self.clients.classify(op, replicas, is_write, self.network.clients.place(op.client));
         }
         // In an exploration any request may wait for any time.
         if let Some(patience) = self.clients.fail_after.filter(|_| self.exploration.is_none()) {
@@ -264,7 +264,7 @@ impl World<'_> {
             self.complete_shape(op, asked);
         }
         let start = self.clients.measured_start(op.sequence as usize, asked);
-        self.ledger.settled(self.now, (op.client, start), answer);
+        self.ledger.settled(self.now, op.client, start, answer);
         self.continue_loop(op.client, Some(answer));
     }
 

@@ -23,7 +23,8 @@ pub(crate) type Runnable<'a> = &'a dyn ErasedExperiment;
 fn with_world(
     experiment: Runnable<'_>,
     seed: u64,
-    (keep, mut sink): (Keep, Option<&mut dyn StepSink>),
+    keep: Keep,
+    mut sink: Option<&mut dyn StepSink>,
     run: &mut dyn FnMut(World<'_>) -> Option<NodeSet>,
 ) -> Vec<Section> {
     let (setup, workload, contract) = experiment.parts();
@@ -42,12 +43,13 @@ fn with_world(
 fn complete(
     experiment: Runnable<'_>,
     seed: u64,
-    kept: (Keep, Option<&mut dyn StepSink>),
+    keep: Keep,
+    sink: Option<&mut dyn StepSink>,
     is_reported: bool,
 ) -> (Ended, Vec<Section>) {
     let mut ended = None;
     let sections = catch_unwind(AssertUnwindSafe(|| {
-        with_world(experiment, seed, kept, &mut |world| {
+        with_world(experiment, seed, keep, sink, &mut |world| {
             let ended = ended.insert(world.run());
             is_reported.then(|| ended.corrupt.clone())
         })
@@ -83,39 +85,41 @@ impl Ended {
 
 /// Makes a run, and keeps what is asked for.
 pub(crate) fn observe(experiment: Runnable<'_>, seed: u64, watch: Watch<'_>) -> Observed {
-    let (kept, is_reported) = match watch {
-        Watch::Outcome | Watch::Work => ((Keep::Nothing, None), false),
-        Watch::Milestones => ((Keep::Milestones, None), false),
-        Watch::Contents => ((Keep::Contents, None), false),
-        Watch::Trace => ((Keep::Trace, None), false),
-        Watch::Stream(sink) => ((Keep::Trace, Some(sink)), false),
-        Watch::Report => ((Keep::Trace, None), true),
-        Watch::Sections => ((Keep::History, None), true),
+    let (keep, sink, is_reported) = match watch {
+        Watch::Outcome | Watch::Work => (Keep::Nothing, None, false),
+        Watch::Milestones => (Keep::Milestones, None, false),
+        Watch::Contents => (Keep::Contents, None, false),
+        Watch::Trace => (Keep::Trace, None, false),
+        Watch::Stream(sink) => (Keep::Trace, Some(sink), false),
+        Watch::Report => (Keep::Trace, None, true),
+        Watch::Sections => (Keep::History, None, true),
     };
     let (Ended { outcome, events, milestones, contents, trace, .. }, sections) =
-        complete(experiment, seed, kept, is_reported);
+        complete(experiment, seed, keep, sink, is_reported);
     Observed { outcome, events, milestones, contents, trace, sections }
 }
 
 /// Returns the horizon from which on liveness can be judged.
 pub(crate) fn horizon_needed(experiment: Runnable<'_>, seed: u64) -> Option<Duration> {
-    let (Ended { judged_from, .. }, _) = complete(experiment, seed, (Keep::Nothing, None), false);
+    let (Ended { judged_from, .. }, _) = complete(experiment, seed, Keep::Nothing, None, false);
     judged_from.map(|from| from.since(Time::ZERO))
 }
 
 /// Keeps the states of the nodes that took part in these events.
 pub(crate) fn states(experiment: Runnable<'_>, seed: u64, events: Range<u64>) -> Vec<NodeState> {
-    complete(experiment, seed, (Keep::States(events.start, events.end), None), false).0.states
+    complete(experiment, seed, Keep::States(events.start, events.end), None, false).0.states
 }
 
 /// Follows an order of choices, and says what may come after it.
 pub(crate) fn explore(
     experiment: Runnable<'_>,
-    (seed, order, bounds): (u64, &[u16], Bounds),
+    seed: u64,
+    order: &[u16],
+    bounds: Bounds,
 ) -> Position {
     let explored = catch_unwind(AssertUnwindSafe(|| {
         let mut position = None;
-        with_world(experiment, seed, (Keep::Nothing, None), &mut |world| {
+        with_world(experiment, seed, Keep::Nothing, None, &mut |world| {
             world.protocol.application().keep_digests();
             position = Some(world.explore(order, bounds));
             None
@@ -128,10 +132,12 @@ pub(crate) fn explore(
 /// The words of an order of choices, as a scenario has them.
 pub(crate) fn words_of_order(
     experiment: Runnable<'_>,
-    (seed, order, bounds): (u64, &[u16], Bounds),
+    seed: u64,
+    order: &[u16],
+    bounds: Bounds,
 ) -> Vec<String> {
     let mut words = Vec::new();
-    with_world(experiment, seed, (Keep::Nothing, None), &mut |world| {
+    with_world(experiment, seed, Keep::Nothing, None, &mut |world| {
         words = world.words_of(order, bounds);
         None
     });

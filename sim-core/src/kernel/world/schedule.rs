@@ -119,7 +119,8 @@ impl World<'_> {
         &mut self,
         active: usize,
         conduct: &AttackSpec,
-        [fresh, again]: [&NodeSet; 2],
+        fresh: &NodeSet,
+        again: &NodeSet,
         against: &NodeSet,
     ) {
         let renewed = again.iter().filter(|_| conduct.strategy == Strategy::Amnesia);

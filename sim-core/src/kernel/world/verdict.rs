@@ -127,7 +127,7 @@ impl World<'_> {
         let is_cut = panicked || self.limit_hit.is_some() || self.is_stopped;
         let claims = self.claims(&end.core, true);
         let (mut answers, mut excuses) =
-            Service::count(end.at, end.gst, (end.patience, self.clients.patience()), &claims);
+            Service::count(end.at, end.gst, end.patience, self.clients.patience(), &claims);
         answers.fulfilled = u64::from(self.clients.made()) - claims.len() as u64;
         let is_broken = self.silence.is_some()
             || self.breaches.iter().any(|breach| breach.property == TERMINATION);
@@ -253,8 +253,8 @@ impl World<'_> {
         optional.extend(self.durability.iter().flat_map(|it| it.measures()));
         optional.extend(ending.two_primaries.map(|time| (Described::TWO_PRIMARIES.metric, time)));
         for (own, value) in optional {
-            if let Some((_, measure)) = gauges.iter_mut().find(|(metric, _)| **metric == own) {
-                *measure = value;
+            if let Some(gauge) = gauges.iter_mut().find(|it| *it.metric == own) {
+                gauge.measure = value;
             }
         }
         let Books { mut metrics, timeline, marks, has_leader, .. } = books;
@@ -269,8 +269,8 @@ impl World<'_> {
         ending.service.enter(&mut metrics);
         if is_cut {
             metrics = metrics.cut();
-            for (metric, measure) in &mut gauges {
-                *measure = measure.cut(metric);
+            for gauge in &mut gauges {
+                gauge.measure = gauge.measure.cut(gauge.metric);
             }
         }
         let fingerprints = Verdict::ALL.map(|verdict| {

@@ -56,7 +56,8 @@ impl Tree {
 /// Climbs from a place, among those up to the last one, to the root. `join` takes each step of the
 /// path, with whether it stands to the left. Says whether the path ends at the root.
 fn climbs<'a>(
-    (mut place, mut last): (usize, usize),
+    mut place: usize,
+    mut last: usize,
     path: impl IntoIterator<Item = &'a Hash>,
     mut join: impl FnMut(&Hash, bool),
 ) -> bool {
@@ -66,7 +67,7 @@ fn climbs<'a>(
         }
         let is_left = place % 2 == 1 || place == last;
         join(step, is_left);
-        while is_left && place % 2 == 0 && place != 0 {
+        while is_left && place.is_multiple_of(2) && place != 0 {
             place /= 2;
             last /= 2;
         }
@@ -89,7 +90,7 @@ pub fn verify_inclusion(
         return false;
     }
     let mut hash = *leaf;
-    let is_whole = climbs((index, size - 1), path, |step, is_left| {
+    let is_whole = climbs(index, size - 1, path, |step, is_left| {
         hash = if is_left { node(step, &hash) } else { node(&hash, step) };
     });
     is_whole && hash == *root
@@ -118,7 +119,7 @@ pub fn verify_consistency(
         last /= 2;
     }
     let (mut before, mut after) = (*first, *first);
-    let is_whole = climbs((place, last), steps, |step, is_left| {
+    let is_whole = climbs(place, last, steps, |step, is_left| {
         if is_left {
             before = node(step, &before);
         }

@@ -117,7 +117,7 @@ impl Calls {
         let mut traffic = providers.apply().then(|| self.traffic(providers));
 
         let mut calls = vec![Call::NONE; self.agents as usize];
-        self.ask(&[node], (0, Time::ZERO, Duration::ZERO), traffic.as_mut(), &mut calls);
+        self.ask(&[node], 0, Time::ZERO, Duration::ZERO, traffic.as_mut(), &mut calls);
         calls[node.index()].is_answered
     }
 
@@ -154,13 +154,13 @@ impl Calls {
         let mut calls = vec![Call::NONE; self.agents as usize];
         if turns.is_empty() || number > 0 || pause.is_none() && !are_groups(turns) {
             let asked = Vec::from_iter((0..self.agents).map(NodeId).filter(|it| self.may_ask(*it)));
-            self.ask(&asked, (number, begins, Duration::ZERO), traffic, &mut calls);
+            self.ask(&asked, number, begins, Duration::ZERO, traffic, &mut calls);
             return calls;
         }
 
         let mut delay = Duration::ZERO;
         for turn in turns {
-            self.ask(turn.agents(), (0, begins, delay), traffic.as_deref_mut(), &mut calls);
+            self.ask(turn.agents(), 0, begins, delay, traffic.as_deref_mut(), &mut calls);
             let times = turn.agents().iter().map(|agent| calls[agent.index()].time.max);
             let ended = times.max().unwrap_or(delay);
 
@@ -187,7 +187,9 @@ impl Calls {
     fn ask(
         &self,
         agents: &[NodeId],
-        (number, begins, delay): (u64, Time, Duration),
+        number: u64,
+        begins: Time,
+        delay: Duration,
         traffic: Option<&mut Traffic>,
         calls: &mut [Call],
     ) {
@@ -271,7 +273,8 @@ impl Calls {
 /// The same, and whether the agent then has an answer. It has none if it has used up `call_retries`.
 pub fn call_of_round_at(
     now: Time,
-    (node, round): (NodeId, u64),
+    node: NodeId,
+    round: u64,
     load: &Load,
     run: &Run<'_>,
 ) -> Option<(DurationRange, bool)> {

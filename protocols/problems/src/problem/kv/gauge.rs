@@ -173,7 +173,7 @@ impl Gauge<Request, Indication> for WithSteps {
 
     fn conclude(&mut self, end: &End) -> Reading {
         let mut reading = self.reads.conclude(end);
-        self.updates.write_to(&mut reading.measures, (&[], 0));
+        self.updates.write_to(&mut reading.measures, &[], 0);
         reading
     }
 }

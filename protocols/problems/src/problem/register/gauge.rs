@@ -390,7 +390,7 @@ impl Gauge<Request, Indication> for Freshness {
         let mut measures = self.measures();
         measures.resize(ALL.len(), Measure::None);
         if let Some(updates) = &self.updates {
-            updates.write_to(&mut measures, (&[], 0));
+            updates.write_to(&mut measures, &[], 0);
         }
         Reading { measures, points: self.points() }
     }

@@ -216,7 +216,7 @@ impl Replicas {
     fn show(&mut self, node: NodeId, state: State, at: Time) {
         let is_changed = self.states.get(&node).is_some_and(|before| before.digest != state.digest);
         if let Some((had, since)) = self.pasts.get_mut(node.index()).filter(|_| is_changed) {
-            self.lag.show(node, [had, &state.seen], at);
+            self.lag.show(node, had, &state.seen, at);
             had.join(&state.seen);
             *since = at;
         }

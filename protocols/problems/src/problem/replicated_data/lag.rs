@@ -31,7 +31,13 @@ impl Lag {
     }
 
     /// A replica that had shown the updates in `had` shows those in `seen`.
-    pub(super) fn show(&mut self, node: NodeId, [had, seen]: [&VersionVector; 2], at: Time) {
+    pub(super) fn show(
+        &mut self,
+        node: NodeId,
+        had: &VersionVector,
+        seen: &VersionVector,
+        at: Time,
+    ) {
         let lag = self.behind(had, seen, at).unwrap_or_default();
         self.longest[node.index()] = self.longest[node.index()].max(lag);
     }

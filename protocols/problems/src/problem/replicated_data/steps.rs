@@ -75,6 +75,6 @@ impl Followed {
 
     /// `destroyed` are the updates that only crashed replicas had.
     pub(super) fn write_to(&self, measures: &mut [Measure], destroyed: u64) {
-        self.updates.write_to(measures, (&self.writes(&self.newest.1), destroyed));
+        self.updates.write_to(measures, &self.writes(&self.newest.1), destroyed);
     }
 }

@@ -108,7 +108,8 @@ impl Updates {
     pub(in crate::problem) fn write_to(
         &self,
         measures: &mut [Measure],
-        (siblings, destroyed): (&[OpId], u64),
+        siblings: &[OpId],
+        destroyed: u64,
     ) {
         let mut ranked: Vec<(u32, u64, OpId)> = Vec::new();
         let (mut survivors, mut updates) = (siblings.to_vec(), 0_u64);

@@ -124,7 +124,8 @@ impl Course {
     fn takeovers(&self, job: Job, end: Time) -> Vec<Measure> {
         holders::takeovers(
             &self.executions,
-            [job == Job::Lock, self.first_result.is_none() && !self.is_closed],
+            job == Job::Lock,
+            self.first_result.is_none() && !self.is_closed,
             end,
         )
     }
@@ -293,8 +294,8 @@ impl Gauge<Submit, Notice> for Executions {
     fn record_reach(&mut self, at: Time, running: &NodeSet, connected: &NodeSet) {
         for (&worker, &(job, place)) in &self.busy {
             let course = self.jobs.get_mut(&job).expect("the job of a busy worker has begun");
-            let state = [running.contains(worker), connected.contains(worker)];
-            course.executions[place].reach(at, state, job == Job::Lock);
+            let (is_running, is_connected) = (running.contains(worker), connected.contains(worker));
+            course.executions[place].reach(at, is_running, is_connected, job == Job::Lock);
         }
     }
 

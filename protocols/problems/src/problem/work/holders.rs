@@ -37,7 +37,8 @@ impl Execution {
     pub(super) fn reach(
         &mut self,
         at: Time,
-        [is_running, is_connected]: [bool; 2],
+        is_running: bool,
+        is_connected: bool,
         has_writes: bool,
     ) {
         self.is_connected = is_connected;
@@ -101,7 +102,8 @@ pub(super) fn overlaps(executions: &[Execution], end: Time) -> Vec<[Time; 2]> {
 /// even if it never learns of its loss.
 pub(super) fn takeovers(
     executions: &[Execution],
-    [is_lock, is_wanted]: [bool; 2],
+    is_lock: bool,
+    is_wanted: bool,
     end: Time,
 ) -> Vec<Measure> {
     let (mut times, mut held) = (Vec::new(), None);

@@ -33,14 +33,15 @@ pub(super) fn of(grid: &Grid<'_>) -> Summary {
     let [cost_metric, cost] = grid.lineup.cost;
     chart.measures = vec![
         outcomes(grid, &cells),
-        measure(["time", TIME], &cells, |cell| cell.time),
-        measure([cost, cost_metric], &cells, |cell| cell.cost),
+        measure("time", TIME, &cells, |cell| cell.time),
+        measure(cost, cost_metric, &cells, |cell| cell.cost),
     ];
     chart
 }
 
 fn measure(
-    [name, metric]: [&str; 2],
+    name: &str,
+    metric: &str,
     cells: &[&Cell<'_>],
     figure: fn(&Cell<'_>) -> Figure,
 ) -> Measure {
@@ -58,7 +59,7 @@ fn measure(
 fn outcomes(grid: &Grid<'_>, cells: &[&Cell<'_>]) -> Measure {
     let (names, is_stacked) = (grid.outcomes(), grid.lineup.job == TeamJob::Decision);
     let mut outcomes =
-        measure([if is_stacked { "outcome" } else { &names[0] }, SHARE], cells, |cell| {
+        measure(if is_stacked { "outcome" } else { &names[0] }, SHARE, cells, |cell| {
             cell.shares[0]
         });
     outcomes.is_gain = true;

@@ -68,7 +68,8 @@ pub(super) struct Grid<'a> {
 impl<'a> Grid<'a> {
     /// `cases` and the groups of `results` are by coordinator, and then by condition.
     pub(super) fn new(
-        (lineup, frontier): (&'a Lineup, Option<&'a Frontier>),
+        lineup: &'a Lineup,
+        frontier: Option<&'a Frontier>,
         coordinators: &'a [Coordinator],
         cases: &'a [Vec<ConditionCase>],
         results: &'a [Results<'a>],

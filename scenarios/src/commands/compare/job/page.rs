@@ -21,7 +21,8 @@ use crate::runs::results;
 /// Writes the chart if one is asked for, and the page. Returns where the page is.
 pub(super) fn write(
     grid: &Grid<'_>,
-    (plan, command): (&Plan, &str),
+    plan: &Plan,
+    command: &str,
     args: &CompareArgs,
     terminal: &mut Terminal,
 ) -> Result<Option<PathBuf>, Error> {

@@ -16,7 +16,8 @@ const USUAL: [&str; 2] = ["acc", "exact_match"];
 
 pub(super) fn read(
     source: &Source<'_>,
-    (shown, input): (&str, &Input<'_>),
+    shown: &str,
+    input: &Input<'_>,
     options: &mut Options,
 ) -> Result<Harness, Wrong> {
     let (_, first) = &source.objects()[0];
