@@ -199,7 +199,7 @@ impl Thread {
         self.may_stall();
         // This covers the write alone, and no earlier one to other pages (open(2)).
         if self.flags(fd)? & O_DSYNC != 0 && !written.is_empty() {
-            self.sync_bytes(fd, pages_around(written.clone()))?;
+            self.sync_range(fd, written.clone())?;
         }
         Ok((written.end - written.start) as usize)
     }
@@ -437,6 +437,10 @@ impl Files for Thread {
 
     fn sync(&self, fd: Fd) -> Result {
         self.sync_bytes(fd, ALL_BYTES)
+    }
+
+    fn sync_range(&self, fd: Fd, bytes: Range<u64>) -> Result {
+        self.sync_bytes(fd, pages_around(bytes))
     }
 
     fn sync_disk(&self) -> Result {

@@ -37,6 +37,7 @@ fn error_of(function: &str) -> (i32, &'static str) {
         "clone" | "fork" | "vfork" | "posix_spawn" | "posix_spawnp" => (EAGAIN, "EAGAIN"),
         "execve" | "execveat" | "getaddrinfo" | "open" | "open64" | "openat" => (ENOENT, "ENOENT"),
         "mknod" | "mknodat" | "mount" | "chroot" => (EPERM, "EPERM"),
+        "recv" | "recvfrom" | "recvmsg" => (EOPNOTSUPP, "EOPNOTSUPP"),
         "fcntl" | "fcntl64" | "epoll_ctl" | "timerfd_settime" | "pipe2" => (EINVAL, "EINVAL"),
         _ => (ENOSYS, "ENOSYS"),
     }
@@ -51,7 +52,7 @@ impl Os for Thread {
                 None => format!(".decline({function:?}) to the test"),
             };
             self.fail_with_caller(&format!(
-                "called `{function}`, {reason}. If it can do without, add {setting}, and that call fails with {error}"
+                "called `{function}`, {reason}. If it can do without, add {setting}, and this use of the call fails with {error}"
             ));
             return EPERM;
         }

@@ -178,13 +178,15 @@ impl Argument {
     }
 
     pub(crate) unsafe fn time(self) -> Result<Option<Duration>> {
+        if self.is_null() {
+            return Ok(None);
+        }
         // SAFETY: by the contract, it points to a `timespec`.
-        match unsafe { self.get::<libc::timespec>() } {
-            Ok(libc::timespec { tv_sec: seconds @ 0.., tv_nsec: nanos @ 0..1_000_000_000 }) => {
+        match unsafe { self.get() }? {
+            libc::timespec { tv_sec: seconds @ 0.., tv_nsec: nanos @ 0..1_000_000_000 } => {
                 Ok(Some(Duration::new(seconds as u64, nanos as u32)))
             }
-            Ok(_) => Err(Errno(EINVAL)),
-            Err(_) => Ok(None),
+            _ => Err(Errno(EINVAL)),
         }
     }
 

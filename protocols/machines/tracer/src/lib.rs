@@ -33,6 +33,7 @@ mod tracer;
 
 pub use libc;
 
+pub use self::calls::{Row, Section, Support, TABLE};
 pub use self::current::enter;
 pub use self::maps::Mapping;
 pub use self::os::{

@@ -277,6 +277,8 @@ pub trait Files {
     fn resize(&self, fd: Fd, length: u64) -> Result;
     /// Waits until earlier changes are durable.
     fn sync(&self, fd: Fd) -> Result;
+    /// The same for the pages that have some of its bytes, and for its length.
+    fn sync_range(&self, fd: Fd, bytes: std::ops::Range<u64>) -> Result;
     /// The same for all files and directories.
     fn sync_disk(&self) -> Result;
     /// Reserves room for some of its bytes.

@@ -2,7 +2,7 @@
 //!
 //! Each thread of the program has a simulated thread, which resumes it, waits for its next call, and makes that call in
 //! its place. So only one of them runs at a time, and they change at points that repeat. A call reaches Linux only if
-//! `filter` or `calls` lists it.
+//! its row in the table of calls says so.
 //!
 //! A program is unchanged, so each way in which it could learn of the real machine needs its own treatment:
 //!
@@ -56,10 +56,12 @@ use std::process::Command;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use self::affinity::Pinned;
+pub(crate) use self::alarms::Unit;
 pub use self::frozen::Frozen;
+pub(crate) use self::identity::Id;
 use self::launch::Launched;
 use self::process::{Process, Tree};
-use self::thread::Thread;
+pub(crate) use self::thread::Thread;
 use crate::os::{Os, Result};
 
 /// A process and all that descend from it. Dropping it kills those, so their simulated threads must have returned before.

@@ -1,108 +1,122 @@
-//! The system calls that apply to descriptors of several kinds.
+//! The handlers of calls that apply to descriptors of several kinds.
 
 use std::time::Duration;
 
 use libc::*;
 
+use super::types::{Decode as _, Span};
 use crate::argument::{self, Argument, Buffers};
 use crate::memory::Memory;
-use crate::os::{Error, Fd, MOST_DESCRIPTORS, Os, Result, Schedule};
+use crate::os::{Clock, Error, Fd, MOST_DESCRIPTORS, Os, Result, Schedule};
 
-pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
-    let fd = arguments[0].int();
-    // SAFETY: each arm uses a pointer as the manual page of its call says that the kernel does.
+pub(super) unsafe fn write_all(
+    os: &dyn Os,
+    fd: Fd,
+    first: Argument,
+    count: c_int,
+) -> Result<usize> {
+    // `malloc` reports a damaged heap in this way, so it must not allocate.
+    if first.1 == Memory::OWN && fd <= STDERR_FILENO {
+        return Err(Error::Real);
+    }
+    // SAFETY: there are so many buffers.
+    unsafe { super::files::write(os, fd, &Buffers::new(first, count as usize)?, None, 0) }
+}
+
+/// dup3(2).
+#[cfg(target_arch = "x86_64")]
+pub(super) fn duplicate_as(os: &dyn Os, fd: Fd, new: Fd, flags: c_int) -> Result<Fd> {
+    if fd == new {
+        return Err(Error::Errno(EINVAL));
+    }
+    os.duplicate_as(fd, new)?;
+    os.closes_on_exec(new, Some(flags & O_CLOEXEC != 0))?;
+    Ok(new)
+}
+
+/// ioctl(2).
+pub(crate) unsafe fn control_device(
+    os: &dyn Os,
+    fd: Fd,
+    request: Ioctl,
+    value: Argument,
+) -> Result {
+    let flags = os.flags(fd)?;
+    // SAFETY: each request takes what is read or written here.
     unsafe {
-        match (number, arguments) {
-            (SYS_read, [_, buffer, count, ..]) => buffer.fill(count.0, &os.read(fd, count.0)?),
-            (SYS_write, [_, buffer, count, ..]) => os.write(fd, &buffer.slice(count.0)?),
-            (SYS_readv, [_, first, count, ..]) => {
-                let buffers = Buffers::new(first, count.int() as usize)?;
-                buffers.scatter(&os.read(fd, buffers.room())?)
+        match request {
+            _ if flags & O_PATH != 0 => Err(Error::Errno(EBADF)),
+            FIONBIO => {
+                let wanted = if value.get::<c_int>()? == 0 { 0 } else { O_NONBLOCK };
+                os.set_flags(fd, flags & !O_NONBLOCK | wanted)
             }
-            // `malloc` reports a damaged heap in this way, so it must not allocate.
-            (SYS_writev, [Argument(_, Memory::OWN), ..]) if fd <= STDERR_FILENO => Err(Error::Real),
-            (SYS_writev, [_, first, count, ..]) => {
-                os.write(fd, &Buffers::new(first, count.int() as usize)?.gather()?)
-            }
-            (SYS_close, _) => os.close(fd).map(|()| 0),
-            (SYS_dup, _) => Ok(os.duplicate(fd, 0)? as usize),
-            (SYS_fcntl, [_, command, value, ..]) => control(os, fd, command.int(), value),
-            (SYS_ioctl, [_, request, value, ..]) => {
-                match (Ioctl::from(request.0 as u32), os.flags(fd)?) {
-                    (FIONBIO, flags) => {
-                        let wanted = if value.get::<c_int>()? == 0 { 0 } else { O_NONBLOCK };
-                        os.set_flags(fd, flags & !O_NONBLOCK | wanted).map(|()| 0)
-                    }
-                    (FIONREAD, _) => value.put(os.readable(fd)? as c_int).map(|()| 0),
-                    (request @ (FIOCLEX | FIONCLEX), _) => {
-                        os.closes_on_exec(fd, Some(request == FIOCLEX)).map(|_| 0)
-                    }
-                    (request @ SIOCGIFNAME..=SIOCETHTOOL, _) => {
-                        super::sockets::ask_interfaces(os, fd, request, value).map(|()| 0)
-                    }
-                    _ => Err(Error::Errno(ENOTTY)),
-                }
-            }
-
-            (SYS_eventfd2, [count, flags, ..]) => {
-                Ok(os.event((count.0 as u32).into(), flags.int())? as usize)
-            }
-            (SYS_pipe2, [_, flags, ..]) if flags.int() & O_DIRECT != 0 => Err(Error::unsupported()),
-            (SYS_pipe2, [ends, flags, ..]) => ends.put(os.pair(None, flags.int())?).map(|()| 0),
-            (SYS_timerfd_create, [clock, flags, ..]) => {
-                Ok(os.timer(super::process::clock(clock), flags.int())? as usize)
-            }
-            (SYS_timerfd_gettime, [_, old, ..]) => schedule(os, fd, 0, Argument::own(0), old),
-            (SYS_timerfd_settime, [_, flags, new, old, ..]) => {
-                schedule(os, fd, flags.int(), new, old)
-            }
-
-            (SYS_epoll_create1, [flags, ..]) => Ok(os.epoll(flags.int())? as usize),
-            (SYS_epoll_ctl, [_, operation, watched, event, ..]) => {
-                let interest =
-                    if operation.int() == EPOLL_CTL_DEL { None } else { Some(event.get()?) };
-                os.watch(fd, operation.int(), watched.int(), interest).map(|()| 0)
-            }
-            (SYS_epoll_pwait, [_, events, most, timeout, ..]) => {
-                let most = most.int().max(0) as usize;
-                events.fill(most, &os.events(fd, most, timeout.millis())?)
-            }
-            (SYS_epoll_pwait2, [_, events, most, timeout, ..]) => {
-                let most = most.int().max(0) as usize;
-                events.fill(most, &os.events(fd, most, timeout.time()?)?)
-            }
-            (SYS_ppoll, [first, count, timeout, ..]) => poll(os, first, count.0, timeout.time()?),
-            _ => super::sockets::call(os, number, arguments),
+            FIONREAD => value.put(os.readable(fd)? as c_int),
+            FIOCLEX | FIONCLEX => os.closes_on_exec(fd, Some(request == FIOCLEX)).map(drop),
+            SIOCGIFNAME..=SIOCETHTOOL => super::sockets::ask_interfaces(os, fd, request, value),
+            _ => Err(Error::Errno(ENOTTY)),
         }
     }
 }
 
-unsafe fn schedule(
+pub(super) unsafe fn pipe(os: &dyn Os, ends: Argument, flags: c_int) -> Result {
+    if flags & O_DIRECT != 0 {
+        return Err(Error::Refused("whose flag O_DIRECT is not simulated".to_owned()));
+    }
+    // SAFETY: it has room for two descriptors.
+    unsafe { ends.put(os.pair(None, flags)?) }
+}
+
+/// timerfd_create(2).
+pub(super) fn timer(os: &dyn Os, clock: Clock, flags: c_int) -> Result<Fd> {
+    if matches!(clock, Clock::Processor) {
+        Err(Error::Errno(EINVAL))
+    } else {
+        os.timer(clock, flags)
+    }
+}
+
+pub(super) unsafe fn schedule(
     os: &dyn Os,
     fd: Fd,
     flags: c_int,
-    new: Argument,
+    new: Option<Argument>,
     old: Argument,
-) -> Result<usize> {
-    if flags & !TFD_TIMER_ABSTIME != 0 {
-        return Err(Error::Refused(format!("whose flags {flags:#x} are not simulated")));
+) -> Result {
+    if flags & TFD_TIMER_CANCEL_ON_SET != 0 {
+        return Err(Error::Refused(
+            "whose flag TFD_TIMER_CANCEL_ON_SET is not simulated".to_owned(),
+        ));
     }
     // SAFETY: each is null, or an interval and a first expiry.
     unsafe {
         let mut wanted = None;
-        if let Some(interval) = new.time()? {
-            let first = new.plus(size_of::<timespec>()).time()?;
-            wanted = first.map(|first| Schedule { first, interval });
+        if let Some(new) = new {
+            let interval = Span::decode(new)?;
+            wanted =
+                Some(Schedule { first: Span::decode(new.plus(size_of::<timespec>()))?, interval });
         }
         let before = os.schedule(fd, wanted, flags != 0)?;
         if !old.is_null() {
             old.put([before.interval, before.first].map(argument::timespec))?;
         }
     }
-    Ok(0)
+    Ok(())
 }
 
-unsafe fn poll(
+/// epoll_ctl(2).
+pub(super) unsafe fn watch(
+    os: &dyn Os,
+    epoll: Fd,
+    operation: c_int,
+    fd: Fd,
+    event: Argument,
+) -> Result {
+    // SAFETY: the other operations take an event.
+    let interest = if operation == EPOLL_CTL_DEL { None } else { Some(unsafe { event.get() }?) };
+    os.watch(epoll, operation, fd, interest)
+}
+
+pub(super) unsafe fn poll(
     os: &dyn Os,
     first: Argument,
     count: usize,
@@ -120,7 +134,17 @@ unsafe fn poll(
     }
 }
 
-unsafe fn control(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Result<usize> {
+/// fcntl(2).
+pub(super) unsafe fn control(
+    os: &dyn Os,
+    fd: Fd,
+    command: c_int,
+    value: Argument,
+) -> Result<usize> {
+    const F_SETSIG: c_int = 10;
+    const F_GETSIG: c_int = 11;
+    const F_SETOWN_EX: c_int = 15;
+    const F_GETOWN_EX: c_int = 16;
     const F_SET_RW_HINT: c_int = 1036;
     let refused =
         |name: &str| Err(Error::Refused(format!("whose command {name} is not simulated")));
@@ -128,6 +152,11 @@ unsafe fn control(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Resul
         F_GETFD if value.1 == Memory::OWN => return Err(Error::Real),
         F_GETFD => return os.closes_on_exec(fd, None).map(usize::from),
         F_SETFD => _ = os.closes_on_exec(fd, Some(value.int() & FD_CLOEXEC != 0))?,
+        F_DUPFD | F_DUPFD_CLOEXEC
+            if value.0 as u32 as usize >= MOST_DESCRIPTORS && value.1 != Memory::OWN =>
+        {
+            return os.flags(fd).and(Err(Error::Errno(EINVAL)));
+        }
         F_DUPFD | F_DUPFD_CLOEXEC => {
             let new = os.duplicate(fd, value.int())?;
             _ = os.closes_on_exec(new, Some(command == F_DUPFD_CLOEXEC));
@@ -150,7 +179,8 @@ unsafe fn control(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Resul
         }
         F_SETOWN => return refused("F_SETOWN, for signals on input,"),
         F_NOTIFY => return refused("F_NOTIFY"),
-        _ => return refused(&command.to_string()),
+        F_GETSIG | F_SETSIG | F_GETOWN_EX | F_SETOWN_EX => return refused("for signals on input"),
+        _ => return os.flags(fd).and(Err(Error::Errno(EINVAL))),
     }
     Ok(0)
 }

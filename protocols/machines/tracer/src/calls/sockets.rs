@@ -1,4 +1,4 @@
-//! The system calls of sockets.
+//! The handlers of sockets.
 
 use std::net::SocketAddr;
 
@@ -7,121 +7,207 @@ use libc::*;
 use crate::argument::{Argument, Buffers};
 use crate::os::{Error, Fd, Os, Result};
 
-pub(super) unsafe fn call(os: &dyn Os, number: c_long, arguments: [Argument; 6]) -> Result<usize> {
-    let fd = arguments[0].int();
-    // SAFETY: each arm uses a pointer as the manual page of its call says that the kernel does.
-    unsafe {
-        match (number, arguments) {
-            (SYS_socket, [family, _, protocol, ..])
-                if family.int() == AF_NETLINK && protocol.int() != NETLINK_ROUTE =>
-            {
-                return Err(Error::Errno(EPROTONOSUPPORT));
-            }
-            (SYS_bind | SYS_connect, _) if os.is_netlink(fd) => {}
-            (SYS_getsockname, [_, address, length, ..]) if os.is_netlink(fd) => {
-                put_netlink_address(address, length, os.process_id())?;
-            }
+/// The flags that go with the type of a new socket.
+const NEW: c_int = SOCK_NONBLOCK | SOCK_CLOEXEC;
 
-            (SYS_socket, [family, kind, protocol, ..]) => {
-                check_protocol(family.int(), kind.int(), protocol.int())?;
-                return Ok(os.socket(family.int(), kind.int())? as usize);
-            }
-            (SYS_socketpair, [family, kind, _, ends, ..]) if family.int() == AF_UNIX => {
-                let flags = kind.int() & (SOCK_NONBLOCK | SOCK_CLOEXEC);
-                ends.put(os.pair(Some(kind.int() & !flags), flags)?)?;
-            }
-            (SYS_bind | SYS_connect, [_, address, length, ..])
-                if address.get::<sa_family_t>() == Ok(AF_UNIX as sa_family_t) =>
-            {
-                let bytes = address
-                    .slice::<u8>((length.0 as u32 as usize).min(size_of::<sockaddr_un>()))?;
-                let name = bytes.get(size_of::<sa_family_t>()..).ok_or(Error::Errno(EINVAL))?;
-                if number == SYS_bind {
-                    os.bind_name(fd, name)
-                } else {
-                    os.connect_name(fd, name)
-                }?;
-            }
-            (SYS_bind, [_, address, length, ..]) => {
-                os.bind(fd, whole(address.address()?, length)?)?;
-            }
-            (SYS_listen, [_, backlog, ..]) => os.listen(fd, backlog.0 as u32 as usize)?,
-            (SYS_accept4, [_, address, length, flags, ..]) => {
-                let (accepted, peer) = os.accept(fd, flags.int())?;
-                put_end(os, accepted, [address, length], peer, true)?;
-                return Ok(accepted as usize);
-            }
-            (SYS_connect, [_, address, length, ..]) => {
-                os.connect(fd, whole(address.address()?, length)?)?;
-            }
-            (SYS_shutdown, [_, how, ..]) => os.shut_down(fd, how.int())?,
-            (SYS_getsockname | SYS_getpeername, [_, address, length, ..]) => {
-                let name = if number == SYS_getsockname {
-                    os.local_address(fd)?
-                } else {
-                    os.peer_address(fd)?
-                };
-                put_end(os, fd, [address, length], name, number == SYS_getpeername)?;
-            }
-            (SYS_setsockopt, [_, level, name, value, length, _]) => {
-                os.set_option(fd, [level.int(), name.int()], &value.slice(length.int() as usize)?)?;
-            }
-            (SYS_getsockopt, [_, level, name, value, length, _]) => {
-                let bytes = os.option(fd, [level.int(), name.int()])?;
-                let count = value.fill(length.get::<socklen_t>()? as usize, &bytes)?;
-                length.put(count as socklen_t)?;
-            }
+/// The highest type of a socket, which is `SOCK_PACKET`.
+const LAST_TYPE: c_int = 10;
 
-            (SYS_sendto, [_, buffer, count, flags, to, _]) => {
-                return os.send(fd, &buffer.slice(count.0)?, flags.int(), to.address().ok());
+/// socket(2). The streams of IP are TCP, and its datagrams UDP. A machine has no other protocol for them, such as MPTCP.
+pub(super) fn create(os: &dyn Os, family: c_int, kind: c_int, protocol: c_int) -> Result<Fd> {
+    let error = match (family, kind & !NEW, protocol) {
+        (_, kind, _) if !(0..=LAST_TYPE).contains(&kind) => EINVAL,
+        (_, _, 0)
+        | (AF_INET | AF_INET6, SOCK_STREAM, IPPROTO_TCP)
+        | (AF_INET | AF_INET6, SOCK_DGRAM, IPPROTO_UDP) => return os.socket(family, kind),
+        (AF_NETLINK, ..) | (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM, _) => EPROTONOSUPPORT,
+        _ => return os.socket(family, kind),
+    };
+    Err(Error::Errno(error))
+}
+
+/// socketpair(2).
+pub(super) unsafe fn pair(os: &dyn Os, family: c_int, kind: c_int, ends: Argument) -> Result {
+    match (family, kind & !NEW) {
+        // SAFETY: it has room for two descriptors.
+        (AF_UNIX, socket_type @ (SOCK_STREAM | SOCK_DGRAM | SOCK_SEQPACKET)) => unsafe {
+            ends.put(os.pair(Some(socket_type), kind & NEW)?)
+        },
+        (AF_UNIX, 0..=LAST_TYPE) => Err(Error::Errno(ESOCKTNOSUPPORT)),
+        (_, 0..=LAST_TYPE) => Err(Error::Errno(EOPNOTSUPP)),
+        _ => Err(Error::Errno(EINVAL)),
+    }
+}
+
+/// What `bind` and `connect` are given.
+enum Address {
+    /// The bytes of a `sun_path`.
+    Unix(Vec<u8>),
+    Internet(SocketAddr),
+}
+
+impl Address {
+    /// It fails if the length is too small (bind(2)). An address of IPv6 may lack its scope.
+    unsafe fn read(address: Argument, length: c_int) -> Result<Self> {
+        const FAMILY_BYTES: usize = size_of::<sa_family_t>();
+        let length = usize::try_from(length).unwrap_or(0);
+        if length < FAMILY_BYTES {
+            return Err(Error::Errno(EINVAL));
+        }
+        // SAFETY: it has that length, and begins with its family.
+        unsafe {
+            let least = match address.get::<sa_family_t>()?.into() {
+                AF_UNIX => {
+                    let bytes = address.slice::<u8>(length.min(size_of::<sockaddr_un>()))?;
+                    return Ok(Self::Unix(bytes[FAMILY_BYTES..].to_vec()));
+                }
+                AF_INET6 => std::mem::offset_of!(sockaddr_in6, sin6_scope_id),
+                _ => size_of::<sockaddr_in>(),
+            };
+            if length < least {
+                Err(Error::Errno(EINVAL))
+            } else {
+                address.address().map(Self::Internet)
             }
-            (SYS_recvfrom, [_, buffer, count, flags, from, length]) => {
-                let (bytes, sender) = os.receive(fd, count.0, flags.int())?;
-                os.take_enclosed(0, 0)?;
-                put_sender(os, fd, [from, length], sender)?;
-                let taken = buffer.fill(count.0, &bytes)?;
-                return Ok(if flags.int() & MSG_TRUNC == 0 { taken } else { bytes.len() });
-            }
-            (SYS_sendmsg, [_, message, flags, ..]) => {
-                return send(os, fd, message, flags.int());
-            }
-            (SYS_recvmsg, [_, message, flags, ..]) => {
-                return receive(os, fd, message, flags.int());
-            }
-            // These may handle fewer messages than they are given.
-            (SYS_sendmmsg | SYS_recvmmsg, [_, first, count, flags, ..]) if count.int() > 0 => {
-                let length = match number {
-                    SYS_sendmmsg => send(os, fd, first, flags.int())?,
-                    _ => receive(os, fd, first, flags.int())?,
-                };
-                first.plus(std::mem::offset_of!(mmsghdr, msg_len)).put(length as c_uint)?;
-                return Ok(1);
-            }
-            _ => return super::files::call(os, number, arguments),
         }
     }
-    Ok(0)
 }
 
-/// The streams of IP are TCP, and its datagrams UDP. A machine has no other protocol for them, such as MPTCP (socket(2)).
-const fn check_protocol(family: c_int, kind: c_int, protocol: c_int) -> Result {
-    match (family, kind & !(SOCK_NONBLOCK | SOCK_CLOEXEC), protocol) {
-        (_, _, 0) | (_, SOCK_STREAM, IPPROTO_TCP) | (_, SOCK_DGRAM, IPPROTO_UDP) => Ok(()),
-        (AF_INET | AF_INET6, SOCK_STREAM | SOCK_DGRAM, _) => Err(Error::Errno(EPROTONOSUPPORT)),
-        _ => Ok(()),
+pub(super) unsafe fn bind(os: &dyn Os, fd: Fd, address: Argument, length: c_int) -> Result {
+    if os.is_netlink(fd) {
+        return Ok(());
+    }
+    // SAFETY: it has that length.
+    match unsafe { Address::read(address, length) }? {
+        Address::Unix(name) => os.bind_name(fd, &name),
+        Address::Internet(address) => os.bind(fd, address),
     }
 }
 
-/// An address, unless the caller has given it too small a length (bind(2)). That of IPv6 may lack its scope.
-const fn whole(address: SocketAddr, length: Argument) -> Result<SocketAddr> {
-    let least = match address {
-        SocketAddr::V4(_) => size_of::<sockaddr_in>(),
-        SocketAddr::V6(_) => std::mem::offset_of!(sockaddr_in6, sin6_scope_id),
-    };
-    if length.int() < least as c_int { Err(Error::Errno(EINVAL)) } else { Ok(address) }
+pub(super) unsafe fn connect(os: &dyn Os, fd: Fd, address: Argument, length: c_int) -> Result {
+    if os.is_netlink(fd) {
+        return Ok(());
+    }
+    // SAFETY: it has that length.
+    match unsafe { Address::read(address, length) }? {
+        Address::Unix(name) => os.connect_name(fd, &name),
+        Address::Internet(address) => os.connect(fd, address),
+    }
 }
 
-unsafe fn send(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result<usize> {
+pub(super) unsafe fn accept(
+    os: &dyn Os,
+    fd: Fd,
+    address: Argument,
+    length: Argument,
+    flags: c_int,
+) -> Result<Fd> {
+    let (accepted, peer) = os.accept(fd, flags)?;
+    // SAFETY: the address is null, or has the room that `length` tells.
+    unsafe { put_end(os, accepted, [address, length], peer, true) }?;
+    Ok(accepted)
+}
+
+pub(super) unsafe fn put_own_name(
+    os: &dyn Os,
+    fd: Fd,
+    address: Argument,
+    length: Argument,
+) -> Result {
+    // SAFETY: the address has the room that `length` tells.
+    unsafe {
+        if os.is_netlink(fd) {
+            return put_netlink_address(address, length, os.process_id());
+        }
+        put_end(os, fd, [address, length], os.local_address(fd)?, false)
+    }
+}
+
+pub(super) unsafe fn put_name_of_peer(
+    os: &dyn Os,
+    fd: Fd,
+    address: Argument,
+    length: Argument,
+) -> Result {
+    // SAFETY: the address has the room that `length` tells.
+    unsafe { put_end(os, fd, [address, length], os.peer_address(fd)?, true) }
+}
+
+/// getsockopt(2).
+pub(super) unsafe fn put_option(
+    os: &dyn Os,
+    fd: Fd,
+    key: [c_int; 2],
+    value: Argument,
+    length: Argument,
+) -> Result {
+    // SAFETY: the value has the room that `length` tells.
+    unsafe {
+        let room = usize::try_from(length.get::<c_int>()?).map_err(|_| Error::Errno(EINVAL))?;
+        length.put(value.fill(room, &os.option(fd, key)?)? as socklen_t)
+    }
+}
+
+/// The address to which a message goes, if it has one of the internet.
+pub(super) unsafe fn destination(
+    os: &dyn Os,
+    fd: Fd,
+    address: Argument,
+    length: c_int,
+) -> Result<Option<SocketAddr>> {
+    if address.is_null() || length == 0 || os.is_netlink(fd) {
+        return Ok(None);
+    }
+    // SAFETY: it has that length.
+    match unsafe { Address::read(address, length) }? {
+        Address::Internet(address) => Ok(Some(address)),
+        // This finds nobody, or is refused.
+        Address::Unix(name)
+            if os.option(fd, [SOL_SOCKET, SO_TYPE])? == SOCK_DGRAM.to_ne_bytes() =>
+        {
+            os.connect_name(fd, &name).and(Ok(None))
+        }
+        Address::Unix(_) => Ok(None),
+    }
+}
+
+/// recvfrom(2).
+pub(super) unsafe fn receive_from(
+    os: &dyn Os,
+    fd: Fd,
+    buffer: Argument,
+    room: usize,
+    flags: c_int,
+    from: Argument,
+    length: Argument,
+) -> Result<usize> {
+    let (bytes, sender) = os.receive(fd, room, flags)?;
+    os.take_enclosed(0, 0)?;
+    // SAFETY: the buffer has that room, and the address is null or has the room that `length` tells.
+    let taken = unsafe {
+        put_sender(os, fd, [from, length], sender)?;
+        buffer.fill(room, &bytes)?
+    };
+    Ok(if flags & MSG_TRUNC == 0 { taken } else { bytes.len() })
+}
+
+/// Handles the first of some messages, and returns how many it has handled (sendmmsg(2)).
+pub(super) unsafe fn first_of(
+    first: Argument,
+    count: u32,
+    transfer: impl FnOnce() -> Result<usize>,
+) -> Result<usize> {
+    if count == 0 {
+        return Ok(0);
+    }
+    let length = transfer()? as c_uint;
+    // SAFETY: there is at least one message.
+    unsafe { first.plus(std::mem::offset_of!(mmsghdr, msg_len)).put(length) }?;
+    Ok(1)
+}
+
+/// sendmsg(2).
+pub(super) unsafe fn send(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result<usize> {
     // SAFETY: a message has so many readable buffers, and an address or null.
     unsafe {
         let message: msghdr = header.get()?;
@@ -130,7 +216,17 @@ unsafe fn send(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result<us
         if message.msg_controllen >= size_of::<cmsghdr>() {
             enclose(os, header.with(message.msg_control as usize))?;
         }
-        os.send(fd, &bytes, flags, header.with(message.msg_name as usize).address().ok())
+        os.send(
+            fd,
+            &bytes,
+            flags,
+            destination(
+                os,
+                fd,
+                header.with(message.msg_name as usize),
+                message.msg_namelen as c_int,
+            )?,
+        )
     }
 }
 
@@ -179,7 +275,8 @@ unsafe fn put_enclosed(
     }
 }
 
-unsafe fn receive(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result<usize> {
+/// recvmsg(2).
+pub(super) unsafe fn receive(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -> Result<usize> {
     // SAFETY: a message has so many writable buffers, and room for an address or null.
     unsafe {
         let mut message: msghdr = header.get()?;

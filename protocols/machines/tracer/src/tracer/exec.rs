@@ -31,8 +31,13 @@ const NAME_BYTES: usize = 16;
 
 impl Thread {
     /// It fails with [`Real`] if it succeeds, since no result must be written to the new program.
-    pub(super) fn execute(&mut self, at: At<'_>, lists: [Argument; 2]) -> Result<usize> {
-        let (arguments, environment) = (self.texts(lists[0])?, self.texts(lists[1])?);
+    pub(crate) fn execute(
+        &mut self,
+        at: At<'_>,
+        words: Argument,
+        variables: Argument,
+    ) -> Result<usize> {
+        let (arguments, environment) = (self.texts(words)?, self.texts(variables)?);
         let mut executable = self.os.find_executable(at, arguments)?;
         if !self.process.is_running() {
             return Err(Errno(EINTR));

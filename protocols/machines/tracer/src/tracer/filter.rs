@@ -1,4 +1,4 @@
-//! The seccomp filter, which stops a program at each system call that is not listed here.
+//! The seccomp filter, which stops a program at each system call that the table of calls does not leave to Linux.
 
 use std::mem::offset_of;
 
@@ -6,21 +6,7 @@ use libc::*;
 
 use super::tracee::SYSCALL;
 use super::vdso::REAL_CALL;
-
-/// These concern only the memory and the signals of the caller, and their results repeat. So does an anonymous `mmap` of
-/// ordinary pages.
-const UNTRACED: [c_long; 10] = [
-    SYS_munmap,
-    SYS_mprotect,
-    SYS_madvise,
-    SYS_mremap,
-    SYS_brk,
-    SYS_membarrier,
-    SYS_arch_prctl,
-    SYS_rt_sigprocmask,
-    SYS_rt_sigreturn,
-    SYS_sigaltstack,
-];
+use crate::calls::{Support, TABLE};
 
 const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
 
@@ -35,9 +21,12 @@ pub(super) fn instructions() -> Vec<sock_filter> {
     ];
 
     filter.push(load(offset_of!(seccomp_data, nr)));
-    for number in UNTRACED {
-        filter.extend([skip_unless(BPF_JEQ, number as u32, 1), allow]);
+    let rows = TABLE.iter().flat_map(|section| section.rows);
+    for number in rows.filter(|row| row.support == Support::Native).flat_map(|row| row.numbers) {
+        filter.extend([skip_unless(BPF_JEQ, *number as u32, 1), allow]);
     }
+
+    // An anonymous mapping of ordinary pages concerns only the caller too.
     filter.extend([
         skip_unless(BPF_JEQ, SYS_mmap as u32, 4),
         load(offset_of!(seccomp_data, args) + 3 * size_of::<u64>()),

@@ -10,7 +10,7 @@ use super::process::Process;
 use super::thread::Thread;
 use super::tracee::Tracee;
 use super::{launch, lock};
-use crate::argument::Argument;
+use crate::argument::{Argument, registers};
 use crate::os::Error::{Errno, Refused};
 use crate::os::Result;
 
@@ -33,7 +33,7 @@ const NAMESPACES: c_int = CLONE_NEWNS
 
 impl Thread {
     /// The call `clone`.
-    pub(super) fn start(&self, arguments: [Argument; 6]) -> Result<usize> {
+    pub(crate) fn start(&self, arguments: [Argument; 6]) -> Result<usize> {
         let flags = arguments[0].int();
         if flags & CLONE_THREAD != 0 && flags & (CLONE_UNTRACED | CLONE_VFORK) == 0 {
             self.start_thread(arguments)
@@ -45,6 +45,11 @@ impl Thread {
         } else {
             Err(Refused(format!("whose flags {flags:#x} are not simulated")))
         }
+    }
+
+    /// The calls `fork` and `vfork`, as `clone` with these flags.
+    pub(crate) fn fork(&self, flags: c_int) -> Result<usize> {
+        self.start_process(registers(&[flags as usize]).map(|value| self.tracee.at(value)))
     }
 
     fn start_thread(&self, arguments: [Argument; 6]) -> Result<usize> {

@@ -26,7 +26,7 @@ impl Thread {
             let mut timeout = None;
             if waits {
                 // SAFETY: the arguments point into another process.
-                timeout = unsafe { calls::futex_timeout(&*self.os, arguments) }?;
+                timeout = unsafe { calls::process::futex_timeout(&*self.os, arguments) }?;
             }
             let (owner, bits) = Self::owner_of(word)?;
             if owner == 0 {

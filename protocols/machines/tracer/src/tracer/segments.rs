@@ -9,29 +9,27 @@ use crate::os::Error::{Errno, Refused};
 use crate::os::Result;
 
 impl Thread {
-    /// `None` if the call is about something else.
-    pub(super) fn share(&self, number: c_long, arguments: [Argument; 6]) -> Option<Result<usize>> {
-        let id = arguments[0].0 as u32;
-        Some(match (number, arguments) {
-            // A node has no huge pages.
-            (SYS_shmget, [_, _, flags, ..]) if flags.int() & SHM_HUGETLB != 0 => Err(Errno(ENOMEM)),
-            (SYS_shmget, [key, size, flags, ..]) => {
-                self.os.find_segment(key.int(), size.0 as u64, flags.int()).map(|id| id as usize)
-            }
-            (SYS_shmat, [_, address, flags, ..]) => self.attach(id, address, flags.int()),
-            (SYS_shmdt, [address, ..]) => self.detach(address.0),
-            (SYS_shmctl, [_, command, out, ..]) => match command.int() {
-                IPC_STAT => self.describe(id, out),
-                IPC_RMID => self.os.remove_segment(id).map(|()| 0),
-                // Permissions are not enforced, and nothing is swapped.
-                IPC_SET | SHM_LOCK | SHM_UNLOCK => self.os.segment(id).map(|_| 0),
-                other => Err(Refused(format!("whose command {other} is not simulated"))),
-            },
-            _ => return None,
-        })
+    /// The call `shmget`. A node has no huge pages.
+    pub(crate) fn find_segment(&self, key: c_int, size: usize, flags: c_int) -> Result<u32> {
+        if flags & SHM_HUGETLB != 0 {
+            Err(Errno(ENOMEM))
+        } else {
+            self.os.find_segment(key, size as u64, flags)
+        }
     }
 
-    fn attach(&self, id: u32, address: Argument, flags: c_int) -> Result<usize> {
+    /// The call `shmctl`.
+    pub(crate) fn control_segment(&self, id: u32, command: c_int, out: Argument) -> Result<usize> {
+        match command {
+            IPC_STAT => self.describe(id, out),
+            IPC_RMID => self.os.remove_segment(id).map(|()| 0),
+            // Permissions are not enforced, and nothing is swapped.
+            IPC_SET | SHM_LOCK | SHM_UNLOCK => self.os.segment(id).map(|_| 0),
+            other => Err(Refused(format!("whose command {other} is not simulated"))),
+        }
+    }
+
+    pub(crate) fn attach(&self, id: u32, address: Argument, flags: c_int) -> Result<usize> {
         let (mode, access) = match flags & SHM_RDONLY {
             0 => (O_RDWR, PROT_READ | PROT_WRITE),
             _ => (O_RDONLY, PROT_READ),
@@ -40,12 +38,12 @@ impl Thread {
 
         let (size, fd) = (self.os.segment(id)?.size, self.os.open_segment(id, mode | O_CLOEXEC)?);
         let values = [address.0, size as usize, access as usize, kind as usize, fd as usize];
-        let result = self.map_file(registers(&values).map(|value| address.with(value)));
+        let result = self.map(registers(&values).map(|value| address.with(value)));
         self.os.close(fd)?;
         if result == Err(Errno(EEXIST)) { Err(Errno(EINVAL)) } else { result }
     }
 
-    fn detach(&self, address: usize) -> Result<usize> {
+    pub(crate) fn detach(&self, address: usize) -> Result<usize> {
         let mut mappings = Mapping::all(self.tracee.process as u32)?.into_iter();
         let mapping = mappings.find(|it| it.addresses.start == address && it.access.ends_with('s'));
         self.tracee.call(SYS_munmap, &[address, mapping.ok_or(Errno(EINVAL))?.addresses.len()])

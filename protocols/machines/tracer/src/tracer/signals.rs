@@ -152,7 +152,7 @@ impl Thread {
     }
 
     /// The call `rt_sigaction`.
-    pub(super) fn set_action(&self, signal: c_int, new: Argument) -> Result<usize> {
+    pub(crate) fn set_action(&self, signal: c_int, new: Argument) -> Result<usize> {
         if let Ok(action) = self.tracee.words(new.0) {
             lock(&self.process.signals).actions.insert(signal, action);
         }
@@ -160,7 +160,7 @@ impl Thread {
     }
 
     /// Sends a signal to the processes that `which` means for `kill`, or to one thread of a process.
-    pub(super) fn send(&self, which: c_int, thread: Option<u32>, number: c_int) -> Result {
+    pub(crate) fn send(&self, which: c_int, thread: Option<u32>, number: c_int) -> Result {
         check(number)?;
         let (sender, [[user, ..], _]) = (self.os.process_id(), self.os.identity());
         if which as u32 == sender
@@ -190,7 +190,7 @@ impl Thread {
     }
 
     /// The call `rt_sigtimedwait`.
-    pub(super) fn wait_for_signal(
+    pub(crate) fn wait_for_signal(
         &self,
         set: Argument,
         info: Argument,
@@ -210,7 +210,7 @@ impl Thread {
     }
 
     /// The call `signalfd4`. The file also gets the signals that have come before it.
-    pub(super) fn open_signal_file(&self, fd: c_int, set: Argument, flags: c_int) -> Result<usize> {
+    pub(crate) fn open_signal_file(&self, fd: c_int, set: Argument, flags: c_int) -> Result<usize> {
         let set = self.tracee.words::<1>(set.0)?[0] as u64;
         let fd = self.os.signal_file((fd != -1).then_some(fd), set, flags)?;
         while let Some(signal) = self.take_pending(set & self.tracee.mask()) {

@@ -23,14 +23,14 @@ const LONGEST_NAP_ALONE: Duration = Duration::from_secs(1);
 /// A thread that reads the processor's counter so often without a call is waiting for it.
 const COUNTER_READS: u32 = 64;
 
-pub(super) struct Thread {
-    pub(super) os: Arc<dyn Os>,
+pub(crate) struct Thread {
+    pub(crate) os: Arc<dyn Os>,
     pub(super) process: Arc<Process>,
     pub(super) tracee: Tracee,
     /// The word that becomes 0 at its end, on which `pthread_join` waits.
     pub(super) join_word: usize,
     /// The head of the list of its robust mutexes.
-    pub(super) robust_list: usize,
+    pub(crate) robust_list: usize,
     /// The signal that it is about to get, after a real call that the tracer has made for that.
     pub(super) stopped_at: Option<c_int>,
     /// Whether its process has been copied before the call that it makes next.
@@ -128,7 +128,7 @@ impl Thread {
         }
     }
 
-    pub(super) fn end_process(&self, ending: Ending) {
+    pub(crate) fn end_process(&self, ending: Ending) {
         if self.os.is_first_process() {
             self.os.terminate(ending);
         } else {
@@ -212,7 +212,7 @@ impl Thread {
     }
 
     /// The call `exit`.
-    pub(super) fn exit(&mut self, status: u8) {
+    pub(crate) fn exit(&mut self, status: u8) {
         if lock(&self.process.threads).len() == 1 {
             return self.end_process(Ending::Exit(status));
         }
