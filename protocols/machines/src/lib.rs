@@ -83,7 +83,7 @@ pub fn span(real: std::time::Duration) -> Duration {
 }
 
 /// A value that does not count when runs are compared.
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 pub struct Uncompared<T>(T);
 
 impl<T> std::hash::Hash for Uncompared<T> {

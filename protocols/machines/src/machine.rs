@@ -21,8 +21,8 @@ use crate::config::Config;
 use crate::disk::Disk;
 use crate::problem::{Note, Value};
 use crate::supervisor::{Cause, Fate, Injected};
-use crate::tcp::{Segment, Tcp};
-use crate::udp::{Datagram, Udp};
+use crate::tcp::{Address, Endpoint, Segment, Tcp};
+use crate::udp::{Datagram, Peer, Udp};
 use crate::{System, lock};
 
 pub(crate) const OUTSIDE: &str =
@@ -303,7 +303,10 @@ impl Machine {
                     state.outputs.extend(refusal.map(|packet| Output::Send(from, packet)));
                 }
             }
-            Packet::Unreachable([own, other]) => state.udp.refuse(own, (from, other)),
+            Packet::Unreachable([own, other]) => {
+                let peer = Peer { node: from, address: Address::Own, port: other };
+                state.udp.refuse(Endpoint::one(Address::Own, own), peer);
+            }
             Packet::Wake | Packet::Kill => {}
             Packet::Message(value) => {
                 let inbox = state.inboxes.entry(value.kind()).or_default();

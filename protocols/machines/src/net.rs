@@ -167,7 +167,7 @@ impl TcpStream {
             .system()
             .node_at(address.ip(), machine.lock().id)
             .ok_or(ErrorKind::HostUnreachable)?;
-        let link = machine.lock().tcp.connect(0, peer, address);
+        let link = machine.lock().tcp.connect(Endpoint::any(0), peer, address);
         let socket = Socket { machine, link };
         let refused = |error: io::Error| {
             if error.kind() != ErrorKind::ConnectionRefused {

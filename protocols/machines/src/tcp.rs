@@ -34,8 +34,7 @@ use sim_core::time::{Duration, Time};
 
 pub(crate) use self::connection::Connection;
 use self::connection::RECEIVE_BUFFER;
-use self::endpoint::Scope;
-pub(crate) use self::endpoint::{Binding, Endpoint};
+pub(crate) use self::endpoint::{Address, Binding, Endpoint, Scope};
 use self::segment::{Body, Uncompared};
 pub(crate) use self::segment::{Link, SEGMENT_BYTES, Segment};
 use self::sender::Sender;
@@ -78,8 +77,12 @@ pub(crate) struct Tcp {
     pub(crate) listeners: BTreeMap<Endpoint, Listener>,
     /// Closed ones stay, to recognise late duplicates.
     connections: BTreeMap<Link, Connection>,
-    /// Those that may have something to send, or a timer.
+    /// Those that may have something to send.
     active: BTreeSet<Link>,
+    /// The others that have a timer. A server has many, and most steps concern none of them.
+    timers: BTreeSet<(Time, Link)>,
+    /// Those within this machine that may have something to send.
+    active_within: BTreeSet<Link>,
     answers: Vec<Segment>,
     /// The peers that it has reset in this step, and why.
     pub(crate) reset_peers: Vec<(NodeId, &'static str)>,
@@ -99,6 +102,8 @@ impl Tcp {
             listeners: BTreeMap::new(),
             connections: BTreeMap::new(),
             active: BTreeSet::new(),
+            timers: BTreeSet::new(),
+            active_within: BTreeSet::new(),
             answers: Vec::new(),
             reset_peers: Vec::new(),
         }
@@ -114,6 +119,7 @@ impl Tcp {
         for (link, connection) in self.connections.iter_mut().filter(|(_, it)| !it.is_closed) {
             connection.close(true);
             self.active.insert(*link);
+            self.active_within.extend((link.peer == self.me).then_some(*link));
         }
         std::mem::replace(self, Self::new(self.config.clone(), self.me, 0))
     }
@@ -142,7 +148,7 @@ impl Tcp {
     /// The same for a connection, also for one that has ended a short while ago.
     pub(crate) fn is_held(&self, endpoint: Endpoint, reuses_address: bool) -> bool {
         self.connections.iter().any(|(link, it)| {
-            Endpoint::of_link(*link).overlaps(endpoint)
+            link.endpoint().overlaps(endpoint)
                 && it.holds_port(self.now)
                 && !(reuses_address && it.options.reuses_address)
         })
@@ -177,17 +183,15 @@ impl Tcp {
 
     /// That of the listener which takes a connection.
     fn endpoint_for(&self, link: Link) -> Option<Endpoint> {
-        [Endpoint::of_link(link), Endpoint::any(link.port)]
-            .into_iter()
-            .find(|it| self.listeners.contains_key(it))
+        let mut of_port = self.listeners.range(Endpoint::with_port(link.port));
+        of_port.find(|(it, _)| it.overlaps(link.endpoint())).map(|(endpoint, _)| *endpoint)
     }
 
     /// The port that another host dials with a segment, if it has a listener only on loopback.
     pub(crate) fn closed_to(&self, from: NodeId, segment: &Segment) -> Option<u16> {
         let link = segment.link.reversed(from);
-        let on_loopback = Endpoint { port: link.port, scope: Scope::Loopback };
         let is_closed = segment.is_syn() && from != self.me && self.endpoint_for(link).is_none();
-        (is_closed && self.listeners.contains_key(&on_loopback)).then_some(link.port)
+        (is_closed && self.has_listener(Endpoint::any(link.port))).then_some(link.port)
     }
 
     /// Returns those who wait for it.
@@ -211,14 +215,20 @@ impl Tcp {
         !listener.backlog.is_empty()
     }
 
-    /// `port` is that of this end, or 0 for any.
-    pub(crate) fn connect(&mut self, port: u16, peer: NodeId, to: std::net::SocketAddr) -> Link {
-        let free = self.ephemeral_port();
+    /// `from` has the port 0 for any.
+    pub(crate) fn connect(
+        &mut self,
+        from: Endpoint,
+        peer: NodeId,
+        to: std::net::SocketAddr,
+    ) -> Link {
+        let (free, peer_address) = (self.ephemeral_port(), Address::of(to.ip()));
         let link = Link {
             peer,
             peer_port: to.port(),
-            port: if port == 0 { free } else { port },
-            is_loopback: Endpoint::of(to).scope != Scope::Own,
+            port: if from.port == 0 { free } else { from.port },
+            address: from.scope.source(peer_address),
+            peer_address,
             number: self.life.wrapping_add(self.opened),
         };
         self.open(link).has_dialled = true;
@@ -235,8 +245,33 @@ impl Tcp {
     }
 
     pub(crate) fn connection(&mut self, link: Link) -> &mut Connection {
-        self.active.insert(link);
+        self.activate(link);
         self.connections.entry(link).or_default()
+    }
+
+    fn activate(&mut self, link: Link) {
+        self.active.insert(link);
+        if link.peer == self.me {
+            self.active_within.insert(link);
+        }
+    }
+
+    /// Carries the segments of the connections within this machine. On Linux they arrive before the call returns that sends them.
+    /// Returns whether there were any.
+    pub(crate) fn exchange(&mut self) -> bool {
+        let (mut segments, mut has_carried) = (VecDeque::new(), false);
+        while let Some(link) = self.active_within.pop_first() {
+            let connection = self.connections.entry(link).or_default();
+            let (cookie, window) = (connection.cookie, Uncompared(connection.window()));
+            connection
+                .flush(self.now, |body| segments.push_back(Segment { link, cookie, window, body }));
+
+            while let Some(segment) = segments.pop_front() {
+                segments.extend(self.answer(self.me, segment));
+                has_carried = true;
+            }
+        }
+        has_carried
     }
 
     pub(crate) fn time_without_answer(&self) -> Duration {
@@ -274,6 +309,11 @@ impl Tcp {
     }
 
     pub(crate) fn receive(&mut self, from: NodeId, segment: Segment) {
+        let answer = self.answer(from, segment);
+        self.answers.extend(answer);
+    }
+
+    fn answer(&mut self, from: NodeId, segment: Segment) -> Option<Segment> {
         let is_hit = self.resets > 0
             && from != self.me
             && segment.payload() > 0
@@ -307,7 +347,6 @@ impl Tcp {
         }
 
         if let Some(connection) = self.connections.get_mut(&link) {
-            self.active.insert(link);
             if is_hit && connection.is_connected() {
                 connection.is_injected = true;
                 connection.expire(self.now);
@@ -315,17 +354,21 @@ impl Tcp {
             answer = connection
                 .receive(self.now, cookie, window.0, body)
                 .map(|body| (body, connection.window()));
+            self.activate(link);
         }
-        self.answers.extend(answer.map(|(body, window)| Segment {
-            link,
-            cookie,
-            window: Uncompared(window),
-            body,
-        }));
+        answer.map(|(body, window)| Segment { link, cookie, window: Uncompared(window), body })
+    }
+
+    fn activate_due(&mut self) {
+        while let Some(&(due, link)) = self.timers.first().filter(|(due, _)| *due <= self.now) {
+            self.timers.remove(&(due, link));
+            self.activate(link);
+        }
     }
 
     /// Ends the connections whose time is up. That wakes tasks, so it belongs to the beginning of a step.
     pub(crate) fn expire(&mut self) {
+        self.activate_due();
         for link in &self.active {
             self.connections.get_mut(link).expect("none is ever removed").expire(self.now);
         }
@@ -335,8 +378,11 @@ impl Tcp {
     pub(crate) fn flush(&mut self, mut send: impl FnMut(NodeId, Segment)) -> Option<Time> {
         self.answers.drain(..).for_each(|segment| send(segment.link.peer, segment));
 
-        let mut soonest: Option<Time> = None;
-        self.active.retain(|&link| {
+        self.activate_due();
+        // Those whom that wakes need a step.
+        let at_once = self.exchange().then_some(self.now);
+
+        while let Some(link) = self.active.pop_first() {
             let connection = self.connections.entry(link).or_default();
             self.reset_peers
                 .extend(connection.reset_reason.take().map(|reason| (link.peer, reason)));
@@ -356,9 +402,11 @@ impl Tcp {
                     send(link.peer, Segment { link, cookie, window: Uncompared(window), body });
                 })
             };
-            soonest = soonest.into_iter().chain(next).min();
-            next.is_some()
-        });
-        soonest
+            if let Some(before) = std::mem::replace(&mut connection.due, next) {
+                self.timers.remove(&(before, link));
+            }
+            self.timers.extend(next.map(|due| (due, link)));
+        }
+        at_once.or(self.timers.first().map(|(due, _)| *due))
     }
 }

@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt;
-use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
 use sim_core::id::NodeId;
 
+use crate::Uncompared;
 use crate::machine::{wait, wake};
+use crate::tcp::{Address, Endpoint};
 
 /// Linux's default size of a socket's buffer (`net.core.rmem_default`).
 pub(crate) const BUFFER_BYTES: usize = 212_992;
@@ -23,6 +24,22 @@ pub struct Datagram {
     pub(crate) bytes: Arc<[u8]>,
     /// Only a connected socket hears that nothing has its port.
     pub(crate) is_connected: bool,
+    /// The addresses of its sender and of its receiver.
+    pub(crate) addresses: Uncompared<[Address; 2]>,
+}
+
+impl Datagram {
+    pub(crate) const fn sender(&self) -> Peer {
+        Peer { node: self.from.0, address: self.addresses.0[0], port: self.from.1 }
+    }
+}
+
+/// A socket of any machine.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Peer {
+    pub(crate) node: NodeId,
+    pub(crate) address: Address,
+    pub(crate) port: u16,
 }
 
 impl fmt::Debug for Datagram {
@@ -33,23 +50,38 @@ impl fmt::Debug for Datagram {
 
 #[derive(Default)]
 pub(crate) struct Port {
-    /// The only node that reaches it, if it has a loopback address.
-    only: Option<NodeId>,
+    /// Whether it has shut down its reading, and its writing.
+    pub(crate) is_shut: [bool; 2],
     /// The only sender that it takes, if it is connected.
-    pub(crate) peer: Option<(NodeId, u16)>,
+    pub(crate) peer: Option<Peer>,
     pub(crate) buffer: Option<usize>,
     /// Whether the next call reports that the peer has refused a datagram.
     pub(crate) is_refused: bool,
     queue: VecDeque<Datagram>,
     bytes: usize,
     waiting: Vec<Waker>,
+    pub(crate) writers: Vec<Waker>,
+    waiting_for_errors: Vec<Waker>,
 }
 
 impl Port {
-    /// Whether a datagram waits. The next one wakes the caller either way.
-    pub(crate) fn watch(&mut self, cx: &Context<'_>) -> bool {
-        let _ = wait::<()>(&mut self.waiting, cx);
+    /// Whether a datagram waits. The next one wakes a caller that `reads`, the next send one that `writes`, and an error any.
+    pub(crate) fn watch(&mut self, reads: bool, writes: bool, cx: &Context<'_>) -> bool {
+        for (waits, waiting) in [
+            (reads, &mut self.waiting),
+            (writes, &mut self.writers),
+            (true, &mut self.waiting_for_errors),
+        ] {
+            if waits {
+                let _ = wait::<()>(waiting, cx);
+            }
+        }
         !self.queue.is_empty()
+    }
+
+    pub(crate) fn wake_all(&mut self) {
+        wake(&mut self.waiting);
+        wake(&mut self.waiting_for_errors);
     }
 
     pub(crate) fn readable(&self) -> usize {
@@ -68,32 +100,36 @@ impl Port {
 
 /// The ports of one process.
 #[derive(Default)]
-pub(crate) struct Udp(BTreeMap<u16, Port>);
+pub(crate) struct Udp(BTreeMap<Endpoint, Port>);
 
 impl Udp {
-    pub(crate) fn bind(&mut self, port: u16, only: Option<NodeId>) -> io::Result<()> {
-        if self.0.contains_key(&port) {
-            return Err(ErrorKind::AddrInUse.into());
-        }
-        self.0.insert(port, Port { only, ..Port::default() });
-        Ok(())
+    pub(crate) fn is_bound(&self, endpoint: Endpoint) -> bool {
+        self.0.range(Endpoint::with_port(endpoint.port)).any(|(other, _)| other.overlaps(endpoint))
     }
 
-    pub(crate) fn close(&mut self, port: u16) {
-        self.0.remove(&port);
+    pub(crate) fn bind(&mut self, endpoint: Endpoint, port: Port) {
+        assert!(endpoint.port != 0 && !self.is_bound(endpoint), "a free port was chosen");
+        self.0.insert(endpoint, port);
     }
 
-    pub(crate) fn port(&mut self, port: u16) -> &mut Port {
-        self.0.entry(port).or_default()
+    pub(crate) fn close(&mut self, endpoint: Endpoint) {
+        self.0.remove(&endpoint);
+    }
+
+    pub(crate) fn port(&mut self, endpoint: Endpoint) -> &mut Port {
+        self.0.entry(endpoint).or_default()
+    }
+
+    fn port_at(&mut self, at: Endpoint) -> Option<&mut Port> {
+        let mut all = self.0.range_mut(Endpoint::with_port(at.port));
+        all.find(|(endpoint, _)| endpoint.overlaps(at)).map(|(_, port)| port)
     }
 
     /// Returns whether a socket is there to take it.
     pub(crate) fn receive(&mut self, datagram: Datagram) -> bool {
-        let takes = |port: &&mut Port| {
-            port.only.is_none_or(|only| only == datagram.from.0)
-                && port.peer.is_none_or(|peer| peer == datagram.from)
-        };
-        let Some(port) = self.0.get_mut(&datagram.port).filter(takes) else { return false };
+        let takes = |port: &&mut Port| port.peer.is_none_or(|peer| peer == datagram.sender());
+        let at = Endpoint::one(datagram.addresses.0[1], datagram.port);
+        let Some(port) = self.port_at(at).filter(takes) else { return false };
         if port.bytes < port.buffer.unwrap_or(BUFFER_BYTES) {
             port.bytes += datagram.bytes.len() + OVERHEAD_BYTES;
             port.queue.push_back(datagram);
@@ -102,10 +138,11 @@ impl Udp {
         true
     }
 
-    pub(crate) fn refuse(&mut self, port: u16, peer: (NodeId, u16)) {
-        if let Some(port) = self.0.get_mut(&port).filter(|port| port.peer == Some(peer)) {
+    /// Tells a connected socket that nothing has the port of its peer.
+    pub(crate) fn refuse(&mut self, own: Endpoint, peer: Peer) {
+        if let Some(port) = self.port_at(own).filter(|port| port.peer == Some(peer)) {
             port.is_refused = true;
-            wake(&mut port.waiting);
+            port.wake_all();
         }
     }
 }

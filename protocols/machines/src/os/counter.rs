@@ -15,6 +15,8 @@ pub(super) struct Counter {
     count: u64,
     is_semaphore: bool,
     waiting: Vec<Waker>,
+    /// Those who would write. A read wakes them.
+    writers: Vec<Waker>,
     /// Only a timer has one.
     pub(super) clock: Option<Clock>,
     /// Its next expiry, since the start of the process.
@@ -38,11 +40,16 @@ impl Counter {
         }
         let taken = if self.is_semaphore { 1 } else { self.count };
         self.count -= taken;
+        wake(&mut self.writers);
         Poll::Ready(taken)
     }
 
-    pub(super) fn watch(&mut self, cx: &Context<'_>) -> i32 {
-        let _ = wait::<()>(&mut self.waiting, cx);
+    pub(super) fn watch(&mut self, wanted: i32, cx: &Context<'_>) -> i32 {
+        for (event, waiting) in [(EPOLLIN, &mut self.waiting), (EPOLLOUT, &mut self.writers)] {
+            if wanted & event != 0 {
+                let _ = wait::<()>(waiting, cx);
+            }
+        }
         let writable = if self.clock.is_none() { EPOLLOUT } else { 0 };
         if self.count == 0 { writable } else { EPOLLIN | writable }
     }

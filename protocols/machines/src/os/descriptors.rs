@@ -20,7 +20,7 @@ use super::files::File;
 use super::interfaces::Netlink;
 use super::pipes::End;
 use super::signal_files::SignalFile;
-use super::socket::Socket;
+use super::socket::{Role, Socket};
 use super::threads::{MOST_GENERATED_BYTES, Thread};
 use super::tree::Tree;
 use crate::lock;
@@ -28,10 +28,18 @@ use crate::lock;
 /// The flags that every call takes which makes a descriptor. Those of sockets, timers and others have the same values.
 pub(super) const COMMON_FLAGS: i32 = O_NONBLOCK | O_CLOEXEC;
 
+/// The flags that only tell how a file is opened. It does not keep them.
+const OF_OPENING: i32 = O_CLOEXEC | O_CREAT | O_EXCL | O_NOCTTY | O_TRUNC;
+
+/// Tools take the inode 0 for that of a socket without an owner.
+const FIRST_INODE: u64 = 1000;
+
 /// What one or more descriptors stand for.
 pub(super) struct Description {
     pub(super) kind: Kind,
     flags: AtomicI32,
+    /// What `/proc` shows of one that is on no disk.
+    pub(super) inode: u64,
 }
 
 pub(super) enum Kind {
@@ -55,8 +63,8 @@ pub(super) enum Kind {
 }
 
 impl Description {
-    fn new(kind: Kind, flags: i32) -> Arc<Self> {
-        Arc::new(Self { kind, flags: AtomicI32::new(flags & !O_CLOEXEC) })
+    fn new(kind: Kind, flags: i32, inode: u64) -> Arc<Self> {
+        Arc::new(Self { kind, inode, flags: AtomicI32::new(flags & !OF_OPENING) })
     }
 
     pub(super) fn flags(&self) -> i32 {
@@ -70,8 +78,8 @@ impl Description {
     /// Its events, in the bits that `poll` and `epoll` share. The next change of the `wanted` ones wakes the caller.
     pub(super) fn watch(&self, wanted: i32, cx: &Context<'_>) -> i32 {
         match &self.kind {
-            Kind::Socket(socket) => lock(socket).watch(cx),
-            Kind::Counter(counter) => lock(counter).watch(cx),
+            Kind::Socket(socket) => lock(socket).watch(wanted, cx),
+            Kind::Counter(counter) => lock(counter).watch(wanted, cx),
             Kind::Pipe(end) => end.watch(wanted, cx),
             Kind::Netlink(socket) => lock(socket).watch(cx),
             Kind::Signals(file) => lock(file).watch(cx),
@@ -117,7 +125,7 @@ impl Table {
         for description in open.iter_mut().flatten() {
             if let Kind::Signals(file) = &description.kind {
                 let own = Kind::Signals(Mutex::new(SignalFile::new(lock(file).set)));
-                *description = Description::new(own, description.flags());
+                *description = Description::new(own, description.flags(), description.inode);
             }
         }
         Self { open, transient: self.transient.clone(), ..*self }
@@ -182,7 +190,8 @@ impl Thread {
     }
 
     pub(super) fn add(&self, kind: Kind, flags: i32) -> Result<Fd> {
-        self.add_description(Description::new(kind, flags), flags)
+        let inode = FIRST_INODE + self.tree.opened.fetch_add(1, Relaxed);
+        self.add_description(Description::new(kind, flags, inode), flags)
     }
 
     /// Of the flags, only `O_CLOEXEC` counts.
@@ -213,6 +222,11 @@ impl Thread {
                 "with a file or socket of another node, boot or run. A static or a captured variable has kept it".to_owned(),
             )),
         }
+    }
+
+    /// The same for a call that needs more than a descriptor of `O_PATH` gives.
+    pub(super) fn usable(&self, fd: Fd) -> Result<Arc<Description>> {
+        Some(self.description(fd)?).filter(|it| it.flags() & O_PATH == 0).ok_or(Errno(EBADF))
     }
 
     /// Polls once, or until there is a result if the descriptor blocks.
@@ -257,8 +271,10 @@ impl Descriptors for Thread {
     fn read(&self, fd: Fd, most: usize) -> Result<Vec<u8>> {
         let description = self.description(fd)?;
         match &description.kind {
+            Kind::Pipe(_) if description.flags() & O_ACCMODE == O_WRONLY => Err(Errno(EBADF)),
+            Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) if most == 0 => Ok(Vec::new()),
             Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => {
-                let (bytes, _) = self.receive(fd, most, 0)?;
+                let (bytes, _) = self.take_bytes(&description, most, 0)?;
                 self.take_enclosed(0, 0).map(|_| bytes)
             }
             Kind::File(_) => self.read_file(fd, most, None),
@@ -288,11 +304,16 @@ impl Descriptors for Thread {
         };
         match &description.kind {
             Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => {
-                return self.send(fd, bytes, 0, None);
+                return self.put_bytes(&description, bytes, 0, None);
             }
             Kind::File(_) => return self.write_file(fd, bytes, None),
             Kind::Counter(counter) => {
-                lock(counter).add(u64::from_ne_bytes(*bytes.first_chunk().ok_or(Errno(EINVAL))?));
+                let count = bytes.first_chunk().copied().map(u64::from_ne_bytes);
+                let mut counter = lock(counter);
+                let is_valid = |count: &u64| *count != u64::MAX && counter.clock.is_none();
+                let count = count.filter(is_valid).ok_or(Errno(EINVAL))?;
+                counter.add(count);
+                return Ok(size_of::<u64>());
             }
             Kind::Real(_) => std::io::Write::write_all(&mut std::io::stderr(), bytes)?,
             Kind::Output(stream) => self.print(*stream, bytes),
@@ -358,7 +379,7 @@ impl Descriptors for Thread {
     }
 
     fn timer(&self, clock: Clock, flags: i32) -> Result<Fd> {
-        self.add(Kind::Counter(lock(&self.tree.timers).add(clock)), flags)
+        self.add(Kind::Counter(lock(&self.tree.timers).add(clock)), O_RDWR | flags)
     }
 
     fn schedule(&self, fd: Fd, new: Option<Schedule>, is_absolute: bool) -> Result<Schedule> {
@@ -382,12 +403,15 @@ impl Descriptors for Thread {
     fn readable(&self, fd: Fd) -> Result<usize> {
         self.preempt()?;
         match &self.description(fd)?.kind {
+            Kind::Socket(socket) if lock(socket).role() == Role::Listener => Err(Errno(EINVAL)),
             Kind::Socket(socket) => Ok(lock(socket).readable()),
+            Kind::Pipe(end) if lock(&end.naming).listens() => Err(Errno(EINVAL)),
             Kind::Pipe(end) => Ok(end.readable()),
+            // Beyond its end, that is a negative number.
             Kind::File(_) => Ok(self
                 .status(fd)?
                 .length
-                .saturating_sub(self.seek(fd, std::io::SeekFrom::Current(0))?)
+                .wrapping_sub(self.seek(fd, std::io::SeekFrom::Current(0))?)
                 as usize),
             _ => Err(Errno(ENOTTY)),
         }
@@ -401,22 +425,30 @@ impl Descriptors for Thread {
     }
 
     fn epoll(&self, flags: i32) -> Result<Fd> {
-        self.add(Kind::Epoll(Epoll::default()), flags & O_CLOEXEC)
+        self.add(Kind::Epoll(Epoll::default()), O_RDWR | flags & O_CLOEXEC)
     }
 
     fn watch(&self, epoll: Fd, operation: i32, fd: Fd, interest: Option<epoll_event>) -> Result {
-        let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
-        let Some(interest) = interest else { return epoll.remove(fd) };
+        let instance = self.usable(epoll)?;
         let own = lock(&self.process.descriptors).get(fd);
-        let watched = own.map_or_else(|| self.description(fd), Ok)?;
-        // The errors are those of epoll_ctl(2).
-        match (&watched.kind, operation) {
-            (Kind::File(_) | Kind::Null | Kind::Zero, _) => Err(Errno(EPERM)),
-            (Kind::Epoll(inner), _) if std::ptr::eq(inner, epoll) => Err(Errno(EINVAL)),
-            (Kind::Epoll(inner), EPOLL_CTL_ADD) if inner.reaches(epoll) => Err(Errno(ELOOP)),
-            (_, EPOLL_CTL_ADD | EPOLL_CTL_MOD) => {
+        let watched = match own {
+            Some(own) if own.flags() & O_PATH == 0 => own,
+            // A waker of another node or run may remove what that had.
+            _ if interest.is_none() => return Err(Errno(EBADF)),
+            _ => self.usable(fd)?,
+        };
+        // The errors are those of epoll_ctl(2), in the order of Linux.
+        if matches!(watched.kind, Kind::File(_) | Kind::Null | Kind::Zero) {
+            return Err(Errno(EPERM));
+        }
+        let Kind::Epoll(epoll) = &instance.kind else { return Err(Errno(EINVAL)) };
+        match (&watched.kind, operation, interest) {
+            (Kind::Epoll(inner), ..) if std::ptr::eq(inner, epoll) => Err(Errno(EINVAL)),
+            (Kind::Epoll(inner), EPOLL_CTL_ADD, _) if inner.reaches(epoll) => Err(Errno(ELOOP)),
+            (_, EPOLL_CTL_ADD | EPOLL_CTL_MOD, Some(interest)) => {
                 epoll.set(fd, &watched, interest, operation == EPOLL_CTL_ADD)
             }
+            (_, EPOLL_CTL_DEL, _) => epoll.remove(fd, &watched),
             _ => Err(Errno(EINVAL)),
         }
     }
@@ -427,10 +459,8 @@ impl Descriptors for Thread {
         most: usize,
         timeout: Option<Duration>,
     ) -> Result<Vec<epoll_event>> {
-        let Kind::Epoll(epoll) = &self.description(epoll)?.kind else { return Err(Errno(EINVAL)) };
-        if most == 0 {
-            return Err(Errno(EINVAL));
-        }
+        let Kind::Epoll(epoll) = &self.usable(epoll)?.kind else { return Err(Errno(EINVAL)) };
+        assert!(most > 0, "the table of calls checks that");
         self.count_call();
         let result = self.block_until_signal(timeout, |cx| {
             // A worker of tokio answers a panic with an abort.
@@ -448,7 +478,7 @@ impl Descriptors for Thread {
     fn poll(&self, all: &mut [pollfd], timeout: Option<Duration>) -> Result<usize> {
         let result = self.transfer(true, timeout, |cx| {
             for entry in all.iter_mut() {
-                entry.revents = match self.description(entry.fd) {
+                entry.revents = match self.usable(entry.fd) {
                     _ if entry.fd < 0 => 0,
                     Err(Errno(EBADF)) => POLLNVAL,
                     found => {

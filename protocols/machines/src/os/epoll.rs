@@ -14,14 +14,17 @@ use super::descriptors::{Description, Kind};
 use crate::lock;
 use crate::machine::{wait, wake};
 
+/// An interest is in a descriptor and in what that stood for, by its inode. It lasts while a duplicate is open (epoll(7)).
+type Key = (Fd, u64);
+
 #[derive(Default)]
 pub(super) struct Epoll {
-    interests: Mutex<BTreeMap<Fd, Interest>>,
+    interests: Mutex<BTreeMap<Key, Interest>>,
     changes: Arc<Mutex<Changes>>,
 }
 
 struct Interest {
-    /// Closing a descriptor ends the interest in it.
+    /// Closing its last descriptor ends the interest in it.
     description: Weak<Description>,
     wanted: epoll_event,
     edge: Waker,
@@ -43,22 +46,22 @@ impl Interest {
 /// The descriptors that may have events, and the threads that wait for some.
 #[derive(Default)]
 struct Changes {
-    fds: BTreeSet<Fd>,
+    fds: BTreeSet<Key>,
     /// Where the next call goes on if the last had no room for all events, so that none starves.
     resume_at: Fd,
     waiting: Vec<Waker>,
 }
 
 impl Changes {
-    fn take_next(&mut self) -> Option<Fd> {
-        let next = self.fds.range(self.resume_at..).next().or(self.fds.first()).copied();
-        self.resume_at = next.map_or(0, |fd| fd.saturating_add(1));
+    fn take_next(&mut self) -> Option<Key> {
+        let next = self.fds.range((self.resume_at, 0)..).next().or(self.fds.first()).copied();
+        self.resume_at = next.map_or(0, |(fd, _)| fd.saturating_add(1));
         self.fds.take(&next?)
     }
 }
 
 /// The waker that a descriptor calls when it changes.
-struct Edge(Fd, Arc<Mutex<Changes>>);
+struct Edge(Key, Arc<Mutex<Changes>>);
 
 impl Wake for Edge {
     fn wake(self: Arc<Self>) {
@@ -76,24 +79,25 @@ impl Epoll {
         wanted: epoll_event,
         is_new: bool,
     ) -> Result {
-        let is_known = lock(&self.interests)
-            .get(&fd)
-            .is_some_and(|known| known.description.as_ptr() == Arc::as_ptr(description));
-        if is_known == is_new {
+        let (key, mut interests) = ((fd, description.inode), lock(&self.interests));
+        interests
+            .extract_if((fd, 0)..=(fd, u64::MAX), |_, it| it.description.strong_count() == 0)
+            .for_each(drop);
+        if interests.contains_key(&key) == is_new {
             return Err(Errno(if is_new { EEXIST } else { ENOENT }));
         }
 
-        let edge = Waker::from(Arc::new(Edge(fd, Arc::clone(&self.changes))));
+        let edge = Waker::from(Arc::new(Edge(key, Arc::clone(&self.changes))));
         edge.wake_by_ref();
-        lock(&self.interests).insert(
-            fd,
+        interests.insert(
+            key,
             Interest { description: Arc::downgrade(description), wanted, edge, is_armed: true },
         );
         Ok(())
     }
 
-    pub(super) fn remove(&self, fd: Fd) -> Result {
-        lock(&self.interests).remove(&fd).map(drop).ok_or(Errno(ENOENT))
+    pub(super) fn remove(&self, fd: Fd, description: &Description) -> Result {
+        lock(&self.interests).remove(&(fd, description.inode)).map(drop).ok_or(Errno(ENOENT))
     }
 
     /// Whether it watches another, also through further ones.

@@ -25,6 +25,7 @@ use super::locks::{Family, Held};
 use super::paths::{Entry, check_device, is_of_system};
 use super::threads::Thread;
 use super::tree::Phase;
+use super::walk::Last;
 use crate::cluster::assertions;
 use crate::disk::{
     ALL_BYTES, Attributes, CAPACITY, Change, DIRECTORY, Inode, identity, pages_around, shown,
@@ -32,6 +33,9 @@ use crate::disk::{
 use crate::file::OpenFile;
 use crate::lock;
 use crate::logs::tell;
+
+/// The flags that count beside `O_PATH` (open(2)).
+const OF_PATH: i32 = O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
 
 /// `O_DIRECT` transfers only whole sectors.
 const DIRECT_ALIGNMENT: u64 = 512;
@@ -133,7 +137,9 @@ impl Thread {
     /// Lets other threads run before a call that involves the node's disk. Reading a real file does not, because a static
     /// may keep what it has read, and the first run must schedule like the others.
     fn in_turn(&self, key: PathBuf) -> Result<PathBuf> {
-        if !is_of_system(&key) && !matches!(self.entry(&key), Ok(Entry::RealFile { .. })) {
+        if !is_of_system(&key)
+            && !matches!(self.entry(&key), Ok(Entry::RealFile { .. } | Entry::RealLink { .. }))
+        {
             self.preempt()?;
         }
         Ok(key)
@@ -142,7 +148,7 @@ impl Thread {
     /// Makes a name that has no contents: a symbolic link, or a socket.
     pub(super) fn create_special(&self, at: At<'_>, mode: u32) -> Result<(PathBuf, Inode)> {
         let path = self.in_turn(self.key_of_name(at)?)?;
-        self.check_free(&path)?;
+        self.check_free_for_file(&path, Last::of(at.1))?;
         self.machine().check_room(&path)?;
 
         let inode = self.machine().lock().disk.create(&path);
@@ -206,9 +212,8 @@ impl Thread {
 
     fn sync_bytes(&self, fd: Fd, bytes: Range<u64>) -> Result {
         self.preempt()?;
-        let description = self.description(fd)?;
+        let description = self.usable(fd)?;
         let file = match &description.kind {
-            _ if description.flags() & O_PATH != 0 => return Err(Errno(EBADF)),
             Kind::File(file) => file,
             Kind::Output(REPORTS) => return Ok(()),
             _ => return Err(Errno(EINVAL)),
@@ -221,6 +226,12 @@ impl Thread {
             lock(file).open.end_sync();
         }
         Ok(())
+    }
+
+    /// The open descriptor of this process that a path stands for.
+    fn descriptor_named(&self, key: &Path) -> Option<Fd> {
+        let path = key.to_str().filter(|_| self.is_of_program())?;
+        descriptor_at(path).filter(|fd| self.description(*fd).is_ok())
     }
 
     /// Opens `/proc/self/fd/N`. A file that still has its name gets a position and flags of its own (proc_pid_fd(5)).
@@ -243,7 +254,7 @@ impl Thread {
             // Callers then create a file, and remove its name.
             _ if has(O_TMPFILE) => Err(Errno(EOPNOTSUPP)),
             Ok(_) if has(O_CREAT | O_EXCL) => Err(Errno(EEXIST)),
-            Ok(Entry::Directory) if writes => Err(Errno(EISDIR)),
+            Ok(Entry::Directory) if writes || has(O_CREAT) => Err(Errno(EISDIR)),
             Ok(Entry::Directory) => Ok(Entry::Directory),
             Ok(_) if has(O_DIRECTORY) => Err(Errno(ENOTDIR)),
             Ok(_) if writes => self.own(path).map(Entry::File),
@@ -266,6 +277,7 @@ impl Thread {
     fn set_attributes_of_new(&self, identity: u64, mode: u32) {
         let owner = self.is_of_program().then(|| self.process.owner());
         let umask = self.process.inherited().umask;
+        let umask = if mode & S_IFMT == S_IFLNK { 0 } else { umask };
         self.set_attribute(identity, |own| {
             (own.mode, own.owner) = (Some(mode & !S_IFMT & !umask), owner);
         });
@@ -285,10 +297,15 @@ impl Thread {
 
 impl Files for Thread {
     fn open(&self, at: At<'_>, flags: i32, mode: u32) -> Result<Fd> {
+        let flags = if flags & O_PATH == 0 { flags } else { flags & OF_PATH };
+        if flags & O_CREAT != 0 && Last::of(at.1) == Last::Slash {
+            return self.check_parent(&self.key_of_name(at)?).and(Err(Errno(EISDIR)));
+        }
         let follows = flags & O_NOFOLLOW == 0 && flags & (O_CREAT | O_EXCL) != O_CREAT | O_EXCL;
-        let path = self.in_turn(if follows { self.key(at) } else { self.key_of_name(at) }?)?;
-        if flags & (O_NOFOLLOW | O_EXCL) == O_NOFOLLOW && self.own_link(&path).is_some() {
-            return Err(Errno(ELOOP));
+        let path = self.in_turn(if follows { self.key(at) } else { self.key_of_link(at) }?)?;
+        let is_link = !follows && self.link_at(&path).is_some();
+        if is_link && flags & O_PATH == 0 && flags & (O_CREAT | O_EXCL) != O_CREAT | O_EXCL {
+            return Err(Errno(if flags & O_DIRECTORY == 0 { ELOOP } else { ENOTDIR }));
         }
 
         match self.machine().system().directory.join(&path).to_str() {
@@ -317,8 +334,8 @@ impl Files for Thread {
             return self.open_fifo(entry.inode(), flags);
         }
 
-        let real =
-            matches!(entry, Entry::RealFile { .. }).then(|| self.open_real(&path)).transpose()?;
+        let has_real = matches!(entry, Entry::RealFile { .. });
+        let real = has_real.then(|| self.open_real(&path)).transpose()?;
         let file = File {
             open: OpenFile::new(self.machine(), path, entry.inode()),
             entry,
@@ -340,28 +357,43 @@ impl Files for Thread {
     fn status_at(&self, at: At<'_>) -> Result<Status> {
         self.count_call();
         let key = self.key(at)?;
+        if let Some(fd) = self.descriptor_named(&key) {
+            return self.status(fd);
+        }
         Ok(self.status_of(&key, self.entry(&key)?))
     }
 
     fn status_of_name(&self, at: At<'_>) -> Result<Status> {
         self.count_call();
-        let key = self.key_of_name(at)?;
-        self.status_of_link(&key).map_or_else(|| Ok(self.status_of(&key, self.entry(&key)?)), Ok)
+        let key = self.key_of_link(at)?;
+        let status = self.status_of(&key, self.entry(&key)?);
+        Ok(match self.made_up_link(&key) {
+            Some(target) => Status {
+                kind: S_IFLNK,
+                mode: 0o777,
+                length: target.as_os_str().len() as u64,
+                ..status
+            },
+            None => status,
+        })
     }
 
     fn status(&self, fd: Fd) -> Result<Status> {
         self.pass_real(fd)?;
         self.count_call();
-        let kind = match &self.description(fd)?.kind {
+        let description = self.description(fd)?;
+        let kind = match &description.kind {
             Kind::File(_) => {
                 return self
                     .with_file(fd, |file, _| Ok(self.status_of(&file.open.path, file.entry)));
             }
             Kind::Pipe(end) if end.socket_type.is_none() => S_IFIFO,
             Kind::Socket(_) | Kind::Pipe(_) | Kind::Netlink(_) => S_IFSOCK,
+            // Their inode has no kind.
+            Kind::Epoll(_) | Kind::Counter(_) | Kind::Signals(_) => 0,
             _ => S_IFCHR,
         };
-        Ok(Status { kind, mode: 0o600, links: 1, ..Status::default() })
+        Ok(Status { kind, mode: 0o600, links: 1, inode: description.inode, ..Status::default() })
     }
 
     fn canonical(&self, at: At<'_>) -> Result<PathBuf> {
@@ -370,27 +402,41 @@ impl Files for Thread {
     }
 
     fn read_link(&self, at: At<'_>) -> Result<PathBuf> {
-        self.target_of(&self.key_of_name(at)?)
+        self.target_of(&self.key_of_link(at)?)
     }
 
     fn read_at(&self, fd: Fd, most: usize, offset: u64) -> Result<Vec<u8>> {
-        self.read_file(fd, most, Some(offset))
+        match self.usable(fd)?.kind {
+            Kind::File(_) => self.read_file(fd, most, Some(offset)),
+            Kind::Random | Kind::Null | Kind::Zero => self.read(fd, most),
+            _ => Err(Errno(ESPIPE)),
+        }
     }
 
     fn write_at(&self, fd: Fd, bytes: &[u8], offset: u64) -> Result<usize> {
-        self.write_file(fd, bytes, Some(offset))
+        match self.usable(fd)?.kind {
+            Kind::File(_) => self.write_file(fd, bytes, Some(offset)),
+            Kind::Random | Kind::Null | Kind::Zero => self.write(fd, bytes),
+            _ => Err(Errno(ESPIPE)),
+        }
     }
 
     fn seek(&self, fd: Fd, to: SeekFrom) -> Result<u64> {
-        if !matches!(self.description(fd)?.kind, Kind::File(_)) {
-            return Err(Errno(ESPIPE));
+        match self.usable(fd)?.kind {
+            Kind::File(_) => {}
+            Kind::Socket(_)
+            | Kind::Pipe(_)
+            | Kind::Netlink(_)
+            | Kind::Output(_)
+            | Kind::Real(_) => return Err(Errno(ESPIPE)),
+            _ => return Ok(0),
         }
         if matches!(to, SeekFrom::End(_)) {
             self.count_call();
         }
         self.with_file(fd, |file, _| {
             let position = match to {
-                SeekFrom::Start(at) => Some(at),
+                SeekFrom::Start(at) => Some(at).filter(|at| i64::try_from(*at).is_ok()),
                 SeekFrom::Current(by) => file.position.checked_add_signed(by),
                 SeekFrom::End(by) => {
                     self.status_of(&file.open.path, file.entry).length.checked_add_signed(by)
@@ -402,7 +448,7 @@ impl Files for Thread {
     }
 
     fn resize(&self, fd: Fd, length: u64) -> Result {
-        if matches!(self.description(fd)?.kind, Kind::Output(REPORTS)) {
+        if matches!(self.usable(fd)?.kind, Kind::Output(REPORTS)) {
             return Ok(());
         }
         self.with_file(fd, |file, flags| {
@@ -482,6 +528,7 @@ impl Files for Thread {
     }
 
     fn lock(&self, fd: Fd, operation: i32) -> Result {
+        self.usable(fd)?;
         let whole = |kind| RangeLock { kind, start: 0, end: u64::MAX, process: None };
         let kind = match operation & !LOCK_NB {
             LOCK_SH => F_RDLCK,
@@ -496,6 +543,7 @@ impl Files for Thread {
     }
 
     fn lock_range(&self, fd: Fd, wanted: RangeLock, waits: bool) -> Result {
+        self.usable(fd)?;
         let (identity, mode) =
             self.with_file(fd, |file, flags| Ok((file.identity(), flags & O_ACCMODE)))?;
         if matches!((wanted.kind, mode), (F_WRLCK, O_RDONLY) | (F_RDLCK, O_WRONLY)) {
@@ -527,6 +575,7 @@ impl Files for Thread {
     }
 
     fn conflicting_lock(&self, fd: Fd, wanted: RangeLock) -> Result<Option<RangeLock>> {
+        self.usable(fd)?;
         self.conflict(fd, Family::Fcntl, wanted, &Context::from_waker(Waker::noop()))
     }
 
@@ -554,6 +603,9 @@ impl Files for Thread {
 
     fn next_entry(&self, fd: Fd) -> Result<Option<(OsString, Status)>> {
         self.with_file(fd, |file, _| {
+            if file.entry != Entry::Directory {
+                return Err(Errno(ENOTDIR));
+            }
             if file.position == 0 {
                 // A real listing has no order either.
                 file.names = Vec::from_iter(self.possible_names_in(&file.open.path));
@@ -588,6 +640,13 @@ impl Files for Thread {
 
     fn remove(&self, at: At<'_>, is_directory: bool) -> Result {
         let path = self.in_turn(self.key_of_name(at)?)?;
+        match (Last::of(at.1), is_directory) {
+            (Last::Dot, true) => return Err(Errno(EINVAL)),
+            (Last::Dots, true) => return Err(Errno(ENOTEMPTY)),
+            (Last::Root, true) => return Err(Errno(EBUSY)),
+            (Last::Slash, false) => self.check_directory(&path)?,
+            _ => {}
+        }
         self.release(&path, is_directory)?;
         tell(|| Act::File(shown(&path), FileCall::Remove));
         self.machine().lock().disk.change(Change::Rename(path, None));
@@ -599,6 +658,7 @@ impl Files for Thread {
         self.move_entry(
             &self.in_turn(self.key_of_name(from)?)?,
             &self.key_of_name(to)?,
+            [from.1, to.1].map(Last::of),
             may_replace,
         )
     }
@@ -615,12 +675,13 @@ impl Files for Thread {
     }
 
     fn link(&self, from: At<'_>, to: At<'_>) -> Result {
-        let (from, to) = (self.in_turn(self.key_of_name(from)?)?, self.key_of_name(to)?);
-        if self.entry(&from)? == Entry::Directory {
+        let from = self.in_turn(self.key_of_link(from)?)?;
+        let (entry, last, to) = (self.entry(&from)?, Last::of(to.1), self.key_of_name(to)?);
+        self.check_free_for_file(&to, last)?;
+        check_device(&from, &to)?;
+        if entry == Entry::Directory {
             return Err(Errno(EPERM));
         }
-        self.check_free(&to)?;
-        check_device(&from, &to)?;
         let inode = self.own(&from)?;
         tell(|| Act::File(shown(&to), FileCall::Link(shown(&from))));
         self.machine().lock().disk.change(Change::Create(to, inode));

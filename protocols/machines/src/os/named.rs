@@ -47,6 +47,10 @@ pub(super) struct Naming {
     /// As in Linux, one connection more than this may wait.
     limit: usize,
     is_of_datagrams: bool,
+    /// Whether it has shut down its reading, and its writing.
+    pub(super) is_shut: [bool; 2],
+    /// Whether a write has found that its peer is closed. Only a socket of datagrams then forgets that.
+    pub(super) has_lost_peer: bool,
     waiting: Vec<Waker>,
     /// Those who would connect to it, while its backlog is full.
     waiting_for_room: Vec<Waker>,
@@ -55,6 +59,7 @@ pub(super) struct Naming {
 impl Drop for Naming {
     fn drop(&mut self) {
         wake(&mut self.waiting_for_room);
+        self.backlog.iter().flatten().for_each(End::reset);
     }
 }
 
@@ -170,7 +175,14 @@ impl Thread {
         cx: &Context<'_>,
     ) -> Poll<Result> {
         let listener = lock(&self.program().bound).get(place).and_then(Weak::upgrade);
-        let listener = listener.filter(|it| !Arc::ptr_eq(it, naming)).ok_or(Errno(ECONNREFUSED))?;
+        let listener = listener.ok_or(Errno(ECONNREFUSED))?;
+        if Arc::ptr_eq(&listener, naming) {
+            return Poll::Ready(Err(Errno(if lock(naming).listens() {
+                EINVAL
+            } else {
+                ECONNREFUSED
+            })));
+        }
         let (mut own, mut listener) = (lock(naming), lock(&listener));
         if listener.is_of_datagrams {
             let reason = "but datagrams to a named Unix socket are not simulated";
@@ -180,6 +192,9 @@ impl Thread {
             return wait(&mut listener.waiting_for_room, cx);
         }
 
+        if own.listens() {
+            return Poll::Ready(Err(Errno(EINVAL)));
+        }
         let peer = own.peer.take().ok_or(Errno(EISCONN))?;
         own.names[1].clone_from(&listener.names[0]);
         lock(&peer.naming).names = [own.names[1].clone(), own.names[0].clone()];
@@ -187,7 +202,6 @@ impl Thread {
         lock(&peer.naming).credentials[1] = Some(self.credentials());
         listener.backlog.get_or_insert_default().push_back(*peer);
         wake(&mut listener.waiting);
-        wake(&mut own.waiting);
         Poll::Ready(Ok(()))
     }
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::fs;
-use std::os::unix::fs::{FileExt as _, MetadataExt as _};
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -15,9 +15,12 @@ use synod_tracer::Error::{Errno, Refused};
 use synod_tracer::libc::*;
 use synod_tracer::{Result, Status, memory_file};
 
+use super::real_names::RealName;
 use super::system_files::is_described;
 use super::threads::Thread;
+use super::walk::Last;
 use crate::disk::{Change, DIRECTORY, IN_MEMORY, Inode, identity, is_in_memory, is_within, shown};
+use crate::lock;
 use crate::logs::tell;
 
 /// std reads the processors of a container from this, which would differ between machines.
@@ -39,6 +42,7 @@ pub(super) enum Entry {
     Directory,
     File(Inode),
     RealFile { length: u64, mode: u32, modified: Option<Time> },
+    RealLink { length: u64 },
 }
 
 impl Entry {
@@ -104,28 +108,53 @@ impl Thread {
         }
     }
 
-    /// The metadata of a symbolic link that the node has made, or that its `/proc` has. Real ones are always followed.
-    pub(super) fn status_of_link(&self, key: &Path) -> Option<Status> {
-        let made_up = || if self.is_made_up(key) { self.system_link(key) } else { None };
-        let length = self.own_link(key).or_else(made_up)?.as_os_str().len() as u64;
-        Some(Status {
-            kind: S_IFLNK,
-            mode: 0o777,
-            length,
-            ..self.status_of(key, self.entry(key).ok()?)
-        })
+    /// The target of a symbolic link of the node's `/proc`. No path is followed through one.
+    pub(super) fn made_up_link(&self, key: &Path) -> Option<PathBuf> {
+        if self.is_made_up(key) { self.system_link(key) } else { None }
+    }
+
+    /// The target of a symbolic link on the node's disk, or on the real one below that.
+    pub(super) fn link_at(&self, key: &Path) -> Option<PathBuf> {
+        let state = self.machine().lock();
+        if let Some(inode) = state.disk.image.get(key) {
+            return state.disk.link_targets.get(&inode).cloned();
+        }
+        drop(state);
+        if is_described(key) {
+            return None;
+        }
+        if let Ok(RealName::Link(target)) = self.real_name(key)? { Some(target) } else { None }
     }
 
     /// Where a symbolic link leads.
     pub(super) fn target_of(&self, key: &Path) -> Result<PathBuf> {
         self.entry(key)?;
-        if let Some(target) = self.own_link(key) {
+        if let Some(target) = self.link_at(key).or_else(|| self.made_up_link(key)) {
             return Ok(target);
         }
-        if self.is_made_up(key) {
-            return self.system_link(key).ok_or(Errno(EINVAL));
+        let real = self.real(key).filter(|_| !self.is_made_up(key)).ok_or(Errno(EINVAL))?;
+        fs::read_link(real).map_err(|_| Errno(EINVAL))
+    }
+
+    /// `None` if the node does not see the real disk there.
+    fn real_name(&self, key: &Path) -> Option<Result<RealName>> {
+        let (path, system) = (self.real(key)?, self.machine().system());
+        if is_described(key) {
+            return Some(RealName::at(&path, true));
         }
-        fs::read_link(self.real(key).ok_or(Errno(EINVAL))?).map_err(|_| Errno(EINVAL))
+        let mut known = lock(&self.tree.real_names);
+        if let Some(name) = known.get(key.as_os_str()) {
+            return Some(name.clone());
+        }
+
+        if system.cluster.is_some() {
+            system.seen().real_files.note_look(key);
+        }
+        // The links of `/dev` lead to the descriptors of the test. One above the working directory would give its files a second name.
+        let follows = is_within(&path, Path::new("/dev")) || is_within(&system.directory, &path);
+        let name = RealName::at(&path, follows);
+        known.insert(key.into(), name.clone());
+        Some(name)
     }
 
     pub(super) fn entry(&self, key: &Path) -> Result<Entry> {
@@ -137,32 +166,32 @@ impl Thread {
             None => drop(state),
         }
 
-        let real = match self.real(key) {
-            Some(path) => {
-                let system = self.machine().system();
-                if system.cluster.is_some() && !is_described(key) {
-                    system.seen().real_files.note_look(key);
-                }
-                fs::metadata(path)?
-            }
+        let real = match self.real_name(key) {
+            Some(name) => name?,
             None if self.is_made_up(key) => return self.made_up_entry(key),
             None if key == IN_MEMORY => return Ok(Entry::Directory),
             None => return Err(Errno(ENOENT)),
         };
-        if real.is_dir() {
-            return Ok(Entry::Directory);
-        }
+        let (length, is_executable, seconds) = match real {
+            RealName::Directory => return Ok(Entry::Directory),
+            RealName::Link(target) => {
+                return Ok(Entry::RealLink { length: target.as_os_str().len() as u64 });
+            }
+            RealName::File { length, is_executable, modified } => (length, is_executable, modified),
+        };
 
         // True times differ between checkouts. But without those of its sources, Python would compile them at each boot.
         let is_compiled = || {
             key.extension().is_some_and(|it| it == "py")
-                && self.absolute(key).with_file_name("__pycache__").is_dir()
+                && matches!(
+                    self.real_name(&key.with_file_name("__pycache__")),
+                    Some(Ok(RealName::Directory))
+                )
         };
         let has_time = self.is_of_program() && (key.has_root() || is_compiled());
-        let modified =
-            has_time.then(|| Time::from_nanos(u64::from(real.mtime() as u32) * 1_000_000_000));
-        let mode = if self.is_of_program() && real.mode() & S_IXUSR != 0 { 0o755 } else { 0o644 };
-        Ok(Entry::RealFile { length: real.len(), mode, modified })
+        let modified = has_time.then(|| Time::from_nanos(u64::from(seconds) * 1_000_000_000));
+        let mode = if self.is_of_program() && is_executable { 0o755 } else { 0o644 };
+        Ok(Entry::RealFile { length, mode, modified })
     }
 
     pub(super) fn status_of(&self, key: &Path, entry: Entry) -> Status {
@@ -170,6 +199,10 @@ impl Thread {
         let (kind, mode, links, length) = match entry {
             Entry::Directory => (S_IFDIR, 0o755, 1, 0),
             Entry::RealFile { length, mode, .. } => (S_IFREG, mode, 1, length),
+            Entry::RealLink { length } => (S_IFLNK, 0o777, 1, length),
+            Entry::File(inode) if let Some(target) = disk.link_targets.get(&inode) => {
+                (S_IFLNK, 0o777, disk.image.links(inode), target.as_os_str().len() as u64)
+            }
             Entry::File(inode) => {
                 (S_IFREG, 0o644, disk.image.links(inode), disk.image.contents(inode).length())
             }
@@ -235,6 +268,13 @@ impl Thread {
                 self.follow_copy(key, inode);
                 Ok(inode)
             }
+            Entry::RealLink { .. } => {
+                let target = self.link_at(key).expect("it is a link");
+                let disk = &mut self.machine().lock().disk;
+                let inode = disk.adopt(key, Some(Vec::new()));
+                disk.link_targets.insert(inode, target);
+                Ok(inode)
+            }
             Entry::Directory => {
                 if self.real(key).is_some_and(|path| path.exists()) {
                     for name in self.names_in(key) {
@@ -253,7 +293,7 @@ impl Thread {
         names
     }
 
-    /// The same with those of the real names that the node has removed, or that lead nowhere.
+    /// The same with those of the real names that the node has removed.
     pub(super) fn possible_names_in(&self, directory: &Path) -> BTreeSet<OsString> {
         let mut names = self.machine().lock().disk.image.list(directory).unwrap_or_default();
         if self.is_made_up(directory) {
@@ -269,14 +309,17 @@ impl Thread {
 
     /// Checks that something new can be put at a path.
     pub(super) fn check_free(&self, key: &Path) -> Result {
-        if self.entry(key).is_ok() {
-            return Err(Errno(EEXIST));
-        }
-        if self.entry(key.parent().unwrap_or(key))? == Entry::Directory {
-            Ok(())
-        } else {
-            Err(Errno(ENOTDIR))
-        }
+        if self.entry(key).is_ok() { Err(Errno(EEXIST)) } else { self.check_parent(key) }
+    }
+
+    pub(super) fn check_parent(&self, key: &Path) -> Result {
+        self.check_directory(key.parent().unwrap_or(key))
+    }
+
+    /// The same as [`check_free`](Self::check_free) for what is no directory.
+    pub(super) fn check_free_for_file(&self, key: &Path, last: Last) -> Result {
+        self.check_free(key)?;
+        if last == Last::Slash { Err(Errno(ENOENT)) } else { Ok(()) }
     }
 
     /// Checks that what is at a path can be removed or replaced, and prepares that.
@@ -289,21 +332,44 @@ impl Thread {
         }
     }
 
-    pub(super) fn move_entry(&self, from: &Path, to: &Path, may_replace: bool) -> Result {
-        let is_directory = self.entry(from)? == Entry::Directory;
+    /// The errors come in the order of Linux's `do_renameat2`.
+    pub(super) fn move_entry(
+        &self,
+        from: &Path,
+        to: &Path,
+        lasts: [Last; 2],
+        may_replace: bool,
+    ) -> Result {
+        for (key, _) in [from, to].into_iter().zip(lasts).filter(|(_, last)| last.is_name()) {
+            self.check_parent(key)?;
+        }
         check_device(from, to)?;
-        if self.absolute(to).starts_with(self.absolute(from)) {
-            return if from == to { Ok(()) } else { Err(Errno(EINVAL)) };
+        match lasts.map(Last::is_name) {
+            [true, true] => {}
+            [true, false] if !may_replace => return Err(Errno(EEXIST)),
+            _ => return Err(Errno(EBUSY)),
+        }
+
+        let (own, other) = (self.entry(from)?, self.entry(to).ok());
+        let is_directory = own == Entry::Directory;
+        if other.is_some() && !may_replace {
+            return Err(Errno(EEXIST));
+        }
+        if !is_directory && lasts.contains(&Last::Slash) {
+            return Err(Errno(ENOTDIR));
         }
         // Between two links to one file, nothing happens and both stay (rename(2)).
-        if may_replace
-            && matches!(self.entry(from)?, own @ Entry::File(_) if self.entry(to) == Ok(own))
-        {
+        if from == to || matches!(own, Entry::File(_)) && other == Some(own) {
             return Ok(());
         }
-        match self.check_free(to) {
-            Err(Errno(EEXIST)) if may_replace => self.release(to, is_directory)?,
-            result => result?,
+        if self.absolute(to).starts_with(self.absolute(from)) {
+            return Err(Errno(EINVAL));
+        }
+        if self.absolute(from).starts_with(self.absolute(to)) {
+            return Err(Errno(ENOTEMPTY));
+        }
+        if other.is_some() {
+            self.release(to, is_directory)?;
         }
 
         self.own(from)?;

@@ -30,6 +30,8 @@ pub(super) struct Buffer {
     bytes: VecDeque<u8>,
     /// The lengths of its datagrams.
     lengths: VecDeque<usize>,
+    /// Where each unread write to a socket ends. Its writer hears of room only once a whole one is read.
+    ends_of_writes: VecDeque<usize>,
     /// Each with the places of the bytes that it was sent with, and the number of bytes that have been read.
     enclosed: VecDeque<(Range<usize>, Enclosed)>,
     taken: usize,
@@ -51,6 +53,11 @@ pub(super) struct Buffer {
 impl Buffer {
     fn is_empty(&self) -> bool {
         self.bytes.is_empty() && self.lengths.is_empty()
+    }
+
+    fn clear(&mut self) {
+        self.taken += self.bytes.len();
+        (self.bytes, self.lengths, self.ends_of_writes, self.enclosed) = Default::default();
     }
 
     fn end(&mut self) {
@@ -163,8 +170,19 @@ impl End {
     }
 
     pub(super) fn readable(&self) -> usize {
-        let Some(buffer) = self.incoming.as_deref().map(lock) else { return 0 };
-        buffer.lengths.front().copied().unwrap_or(buffer.bytes.len())
+        let buffer = lock(self.incoming.as_ref().or(self.outgoing.as_ref()).expect("it is an end"));
+        let first = buffer.lengths.front().filter(|_| self.socket_type == Some(SOCK_DGRAM));
+        first.copied().unwrap_or(buffer.bytes.len())
+    }
+
+    pub(super) fn has_peer(&self) -> bool {
+        let naming = lock(&self.naming);
+        !naming.is_unconnected() && !naming.has_lost_peer
+    }
+
+    /// Makes the peer's next call fail, since nobody has accepted its connection.
+    pub(super) fn reset(&self) {
+        self.outgoing.iter().for_each(|buffer| lock(buffer).is_reset = true);
     }
 
     pub(super) fn poll_read(
@@ -177,14 +195,11 @@ impl End {
             return Poll::Ready(Err(Errno(EINVAL)));
         }
         let mut buffer = lock(self.incoming.as_ref().ok_or(Errno(EBADF))?);
-        if buffer.is_empty() && std::mem::take(&mut buffer.is_reset) {
+        if (buffer.is_empty() || self.has_datagrams()) && std::mem::take(&mut buffer.is_reset) {
             return Poll::Ready(Err(Errno(ECONNRESET)));
         }
         // Plain datagrams have no connection, and so no end.
-        if buffer.is_empty()
-            && most > 0
-            && (!buffer.has_ended || self.socket_type == Some(SOCK_DGRAM))
-        {
+        if buffer.is_empty() && (!buffer.has_ended || self.socket_type == Some(SOCK_DGRAM)) {
             return wait(&mut buffer.waiting_for_bytes, cx);
         }
 
@@ -197,8 +212,12 @@ impl End {
             return Poll::Ready(Ok((bytes, Vec::new())));
         }
 
+        let (end, writes) = (buffer.taken + count, buffer.ends_of_writes.len());
+        while buffer.ends_of_writes.pop_front_if(|own| *own <= end).is_some()
+            && !self.has_datagrams()
+        {}
         // The writer of a pipe hears of room only if it had none.
-        if self.socket_type.is_some() || !self.has_room(&buffer) {
+        if buffer.ends_of_writes.len() < writes || !self.has_room(&buffer) {
             wake(&mut buffer.waiting_for_room);
         }
         buffer.bytes.drain(..count);
@@ -216,15 +235,29 @@ impl End {
         enclosed: &mut Enclosed,
         cx: &Context<'_>,
     ) -> Poll<Result<usize>> {
-        if lock(&self.naming).is_unconnected() {
+        if !self.has_peer() {
             return Poll::Ready(Err(Errno(ENOTCONN)));
         }
         let outgoing = self.outgoing.as_ref().ok_or(Errno(EBADF))?;
+        if self.has_datagrams() && self.take_error() != 0 {
+            return Poll::Ready(Err(Errno(ECONNRESET)));
+        }
         let mut buffer = lock(outgoing);
+        if bytes.is_empty()
+            && !self.has_datagrams()
+            && (self.socket_type.is_none() || !buffer.has_ended)
+        {
+            return Poll::Ready(Ok(0));
+        }
         if buffer.has_ended {
-            let is_refused =
-                self.socket_type == Some(SOCK_DGRAM) && Arc::strong_count(outgoing) == 1;
-            return Poll::Ready(Err(Errno(if is_refused { ECONNREFUSED } else { EPIPE })));
+            let is_alone = self.socket_type == Some(SOCK_DGRAM) && Arc::strong_count(outgoing) == 1;
+            if !is_alone || lock(&self.naming).is_shut[1] {
+                return Poll::Ready(Err(Errno(EPIPE)));
+            }
+            // Linux then forgets the peer, and all that has come from it.
+            lock(&self.naming).has_lost_peer = true;
+            self.incoming.iter().for_each(|own| lock(own).clear());
+            return Poll::Ready(Err(Errno(ECONNREFUSED)));
         }
         if self.has_datagrams() && bytes.len() > self.capacity(&buffer) {
             return Poll::Ready(Err(Errno(EMSGSIZE)));
@@ -241,11 +274,15 @@ impl End {
         }
         buffer.bytes.extend(&bytes[..count]);
         buffer.lengths.extend(self.has_datagrams().then_some(count));
+        let end = buffer.taken + buffer.bytes.len();
+        buffer.ends_of_writes.extend(self.socket_type.and(Some(end)));
         wake(&mut buffer.waiting_for_bytes);
         Poll::Ready(Ok(count))
     }
 
     pub(super) fn shut_down(&self, how: i32) {
+        let is_shut = &mut lock(&self.naming).is_shut;
+        *is_shut = [is_shut[0] || how != SHUT_WR, is_shut[1] || how != SHUT_RD];
         let incoming = self.incoming.iter().filter(|_| how != SHUT_WR);
         for buffer in incoming.chain(self.outgoing.iter().filter(|_| how != SHUT_RD)) {
             lock(buffer).end();
@@ -280,11 +317,18 @@ impl End {
             has_ended[1] = buffer.has_ended;
         }
 
+        let naming = lock(&self.naming);
+        // Plain datagrams have no connection, so only its own `shutdown` counts.
+        if self.socket_type == Some(SOCK_DGRAM) {
+            has_ended = naming.is_shut;
+        } else if naming.is_unconnected() {
+            events |= EPOLLHUP;
+        }
         events
             | match (self.socket_type, has_ended) {
                 (None, [true, _]) => EPOLLHUP,
                 (None, [_, true]) => EPOLLERR,
-                (Some(SOCK_DGRAM), _) | (_, [false, _]) => 0,
+                (_, [false, _]) => 0,
                 (_, [true, false]) => EPOLLIN | EPOLLRDHUP,
                 (_, [true, true]) => EPOLLIN | EPOLLRDHUP | EPOLLHUP,
             }
@@ -303,7 +347,7 @@ impl Drop for End {
                     && self.socket_type != Some(SOCK_DGRAM)
                 {
                     let has_unread = !lock(incoming).is_empty();
-                    lock(outgoing).is_reset = has_unread;
+                    lock(outgoing).is_reset |= has_unread;
                 }
                 self.shut_down(SHUT_RDWR);
             }

@@ -67,8 +67,10 @@ impl Process {
             let Kind::Signals(file) = &description.kind else { continue };
             let mut file = lock(file);
             if file.set >> (signal.number - 1) & 1 == 1 {
-                file.pending.entry(signal.number).or_insert(signal);
-                wake(&mut file.waiting);
+                if !file.pending.contains_key(&signal.number) {
+                    file.pending.insert(signal.number, signal);
+                    wake(&mut file.waiting);
+                }
                 return true;
             }
         }

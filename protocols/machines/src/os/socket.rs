@@ -1,6 +1,6 @@
 //! One socket, on the TCP and UDP of a machine.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 
@@ -11,12 +11,12 @@ use synod_tracer::Result;
 use synod_tracer::libc::*;
 
 use super::options::Options;
-use crate::hosts;
+use crate::Uncompared;
 use crate::machine::{Machine, Output, Packet, wait, wake};
 use crate::stream::Stream;
 use crate::supervisor::Injected;
-use crate::tcp::{Binding, Endpoint, Link, SEGMENT_BYTES};
-use crate::udp::Datagram;
+use crate::tcp::{Address, Binding, Endpoint, Link, SEGMENT_BYTES, Scope};
+use crate::udp::{Datagram, Peer, Port};
 
 /// The most bytes of a datagram over IPv4.
 const LONGEST_DATAGRAM: usize = 65_507;
@@ -26,8 +26,6 @@ pub(super) enum Role {
     /// TCP, before `listen` or `connect`.
     Undecided,
     Listener,
-    /// A listener for IPv6 alone. Hosts have no such address, so nothing connects to it.
-    Unreachable,
     Stream(Link),
     Datagrams,
 }
@@ -38,11 +36,15 @@ pub(super) struct Socket {
     /// Its port is 0 until it is bound.
     pub(super) local: SocketAddr,
     pub(super) peer: Option<SocketAddr>,
+    /// What it is bound to, which `connect` does not change.
+    endpoint: Endpoint,
     binding: Option<Arc<Binding>>,
     /// What `local` was before `connect`, until a call of that has returned its result.
     before_connect: Option<SocketAddr>,
     pub(super) options: Options,
-    /// Those who have watched it before it had a port or a role.
+    /// The state of one of UDP, until it has a port.
+    unbound: Port,
+    /// Those who have watched it before it had a role.
     waiting: Vec<Waker>,
 }
 
@@ -53,9 +55,11 @@ impl Socket {
             role,
             local,
             peer: None,
+            endpoint: Endpoint::of(local),
             binding: None,
             before_connect: None,
             options: Options::default(),
+            unbound: Port::default(),
             waiting: Vec::new(),
         }
     }
@@ -64,61 +68,97 @@ impl Socket {
         self.machine.lock().id
     }
 
-    const fn endpoint(&self) -> Endpoint {
-        Endpoint::of(self.local)
+    pub(super) const fn role(&self) -> Role {
+        self.role
+    }
+
+    /// The address of its family that stands for all.
+    pub(super) fn unspecified(&self) -> IpAddr {
+        if self.local.is_ipv4() {
+            Ipv4Addr::UNSPECIFIED.into()
+        } else {
+            Ipv6Addr::UNSPECIFIED.into()
+        }
     }
 
     fn is_for_ipv6_alone(&self) -> bool {
         self.options.number([SOL_IPV6, IPV6_V6ONLY]).is_some()
     }
 
-    /// The only node that can reach it.
-    fn only(&self) -> Option<NodeId> {
-        self.local.ip().to_canonical().is_loopback().then(|| self.me())
-    }
-
-    /// The address of a host as this socket shows it.
-    fn shown(&self, (node, port): (NodeId, u16)) -> SocketAddr {
-        match hosts::address(node, port) {
-            _ if self.only() == Some(node) => (self.local.ip(), port).into(),
-            SocketAddr::V4(address) if self.local.is_ipv6() => {
-                (address.ip().to_ipv6_mapped(), port).into()
+    fn endpoint_at(&self, address: SocketAddr) -> Endpoint {
+        match Endpoint::of(address) {
+            Endpoint { port, scope: Scope::All } if self.is_for_ipv6_alone() => {
+                Endpoint { port, scope: Scope::Ipv6 }
             }
-            address => address,
+            endpoint => endpoint,
         }
     }
 
-    fn destination(&self, address: SocketAddr) -> Result<(NodeId, u16)> {
+    /// Whether other machines cannot reach it.
+    const fn is_on_loopback(&self) -> bool {
+        matches!(self.endpoint.scope, Scope::One(Address::Loopback(_) | Address::LoopbackOfIpv6))
+    }
+
+    /// The address of a socket as this one shows it.
+    fn shown(&self, Peer { node, address, port }: Peer) -> SocketAddr {
+        match address.at(node) {
+            IpAddr::V4(ip) if self.local.is_ipv6() => (ip.to_ipv6_mapped(), port).into(),
+            ip => (ip, port).into(),
+        }
+    }
+
+    /// The errors are those of connect(2) and send(2) for an address to which no route leads.
+    fn destination(&self, to: SocketAddr) -> Result<Peer> {
         let outside = || {
             Refused(format!(
-                "but {address} is outside the simulation, whose hosts have addresses from 10.0.0.1"
+                "but {to} is outside the simulation, whose hosts have addresses from 10.0.0.1"
             ))
         };
-        Ok((
-            self.machine.system().node_at(address.ip(), self.me()).ok_or_else(outside)?,
-            address.port(),
-        ))
+        let node = self.machine.system().node_at(to.ip(), self.me()).ok_or_else(outside)?;
+        let address = Address::of(to.ip());
+        if self.is_for_ipv6_alone() && address != Address::LoopbackOfIpv6 {
+            return Err(Errno(ENETUNREACH));
+        }
+        if self.is_on_loopback() && node != self.me() {
+            return Err(Errno(EINVAL));
+        }
+        Ok(Peer { node, address, port: to.port() })
     }
 
     /// Takes a port, unless it has one. 0 stands for any.
     fn take_port(&mut self, port: u16) -> Result {
-        wake(&mut self.waiting);
-        if self.local.port() != 0 {
+        if self.endpoint.port != 0 {
             return Ok(());
         }
 
-        let (only, mut state) = (self.only(), self.machine.lock());
-        let port = if port == 0 { state.tcp.ephemeral_port() } else { port };
+        let mut state = self.machine.lock();
+        let mut endpoint = Endpoint { port, ..self.endpoint_at((self.local.ip(), 0).into()) };
         if self.role == Role::Datagrams {
-            state.udp.bind(port, only).map_err(|_| self.in_use())?;
-        } else if !self.is_for_ipv6_alone() {
-            let endpoint = Endpoint { port, ..self.endpoint() };
+            while endpoint.port == 0 || port == 0 && state.udp.is_bound(endpoint) {
+                endpoint.port = state.tcp.ephemeral_port();
+            }
+            if state.udp.is_bound(endpoint) {
+                return Err(self.in_use());
+            }
+            state.udp.bind(endpoint, std::mem::take(&mut self.unbound));
+        } else {
+            if port == 0 {
+                endpoint.port = state.tcp.ephemeral_port();
+            }
             self.binding = Some(state.tcp.bind(endpoint, self.options.of_tcp().reuses_address));
         }
         drop(state);
-        self.local.set_port(port);
+        self.endpoint = endpoint;
+        self.local.set_port(endpoint.port);
         self.apply_options();
         Ok(())
+    }
+
+    fn with_port<T>(&mut self, action: impl FnOnce(&mut Port) -> T) -> T {
+        match self.endpoint.port {
+            0 => action(&mut self.unbound),
+            _ => action(self.machine.lock().udp.port(self.endpoint)),
+        }
     }
 
     fn in_use(&self) -> synod_tracer::Error {
@@ -134,23 +174,24 @@ impl Socket {
         if self.local.port() != 0 {
             return Err(Errno(EINVAL));
         }
-        if !self.destination(address).is_ok_and(|(node, _)| node == self.me()) {
+        if self.machine.system().node_at(address.ip(), self.me()) != Some(self.me()) {
             return Err(Errno(EADDRNOTAVAIL));
         }
-
-        // So it is in a container without IPv6, for which servers are prepared.
-        let may_listen = self.role == Role::Undecided && address.ip().is_unspecified();
-        if self.is_for_ipv6_alone() && !may_listen {
-            return Err(Errno(EADDRNOTAVAIL));
+        if self.is_for_ipv6_alone() && address.ip().to_canonical().is_ipv4() {
+            return Err(Errno(EINVAL));
         }
 
         // A port that is shared through `SO_REUSEPORT` is refused only once both sockets listen.
         let shares_port = self.options.number([SOL_SOCKET, SO_REUSEPORT]).is_some();
-        if self.role == Role::Undecided && !shares_port && !self.is_for_ipv6_alone() {
-            self.check_free(Endpoint::of(address))?;
+        if self.role == Role::Undecided && !shares_port {
+            self.check_free(self.endpoint_at(address))?;
         }
         self.local.set_ip(address.ip());
-        self.take_port(address.port())
+        let result = self.take_port(address.port());
+        if result.is_err() {
+            self.local.set_ip(self.unspecified());
+        }
+        result
     }
 
     fn check_free(&self, endpoint: Endpoint) -> Result {
@@ -171,27 +212,25 @@ impl Socket {
 
     pub(super) fn listen(&mut self, backlog: usize) -> Result {
         match self.role {
-            Role::Undecided | Role::Unreachable if self.is_for_ipv6_alone() => {
-                self.role = Role::Unreachable;
-                return self.take_port(0);
-            }
             Role::Undecided => {
+                let reuses = self.options.of_tcp().reuses_address;
+                if self.machine.lock().tcp.is_held(self.endpoint, reuses) {
+                    return Err(Errno(EADDRINUSE));
+                }
                 self.take_port(0)?;
-                self.machine.lock().tcp.listen(self.endpoint()).map_err(|_| self.in_use())?;
+                self.machine.lock().tcp.listen(self.endpoint).map_err(|_| self.in_use())?;
                 self.role = Role::Listener;
-                if let Some(me) = self.only() {
-                    self.machine
-                        .system()
-                        .seen()
-                        .loopback_listeners
-                        .insert((me, self.local.port()), self.local);
+                wake(&mut self.waiting);
+                if self.is_on_loopback() {
+                    let key = (self.me(), self.local.port());
+                    self.machine.system().seen().loopback_listeners.insert(key, self.local);
                 }
             }
             Role::Listener => {}
             Role::Datagrams => return Err(Errno(EOPNOTSUPP)),
-            Role::Stream(_) | Role::Unreachable => return Err(Errno(EINVAL)),
+            Role::Stream(_) => return Err(Errno(EINVAL)),
         }
-        self.machine.lock().tcp.listeners.entry(self.endpoint()).or_default().limit = backlog;
+        self.machine.lock().tcp.listeners.entry(self.endpoint).or_default().limit = backlog;
         self.apply_options();
         Ok(())
     }
@@ -215,31 +254,26 @@ impl Socket {
         if !matches!(self.role, Role::Undecided | Role::Datagrams) {
             return Err(Errno(EISCONN));
         }
-        let before = self.local;
-        if self.local.ip().is_unspecified() {
-            let own = if address.ip().is_loopback() { address } else { self.shown((self.me(), 0)) };
-            self.local.set_ip(own.ip());
-        }
-        match self.role {
-            Role::Undecided => {
-                let (peer, _) = self.destination(address).inspect_err(|_| self.local = before)?;
-                let link = self.machine.lock().tcp.connect(self.local.port(), peer, address);
-                (self.role, self.before_connect) = (Role::Stream(link), Some(before));
-                self.local.set_port(link.port);
-                wake(&mut self.waiting);
-            }
+        let (me, before) = (self.me(), self.local);
+        let peer = if self.role == Role::Undecided {
+            let peer = self.destination(address)?;
+            let link = self.machine.lock().tcp.connect(self.endpoint, peer.node, address);
+            (self.role, self.before_connect) = (Role::Stream(link), Some(before));
+            self.local.set_port(link.port);
+            wake(&mut self.waiting);
+            Some(peer)
+        } else {
             // This sends nothing, and is a common way to learn one's own address.
-            Role::Datagrams => {
-                self.take_port(0)?;
-                let nobody = (self.me(), 0);
-                let peer = Some(self.destination(address).unwrap_or(nobody));
-                self.machine.lock().udp.port(self.local.port()).peer = peer;
-            }
-            Role::Listener | Role::Unreachable | Role::Stream(_) => {
-                unreachable!("it has returned for these")
-            }
-        }
-        self.peer = Some(address);
+            self.take_port(0)?;
+            let (peer, nobody) =
+                (self.destination(address).ok(), Peer { node: me, address: Address::Own, port: 0 });
+            self.machine.lock().udp.port(self.endpoint).peer = peer.or(Some(nobody));
+            peer
+        };
+
+        let source = self.endpoint.scope.source(Address::of(address.ip()));
+        self.local = self.shown(Peer { node: me, address: source, port: self.local.port() });
+        self.peer = Some(peer.map_or(address, |peer| self.shown(peer)));
         self.apply_options();
         Ok(())
     }
@@ -247,24 +281,15 @@ impl Socket {
     pub(super) fn poll_accept(&self, cx: &Context<'_>) -> Poll<Result<Self>> {
         match self.role {
             Role::Listener => {}
-            Role::Unreachable => return Poll::Pending,
             Role::Datagrams => return Poll::Ready(Err(Errno(EOPNOTSUPP))),
             Role::Undecided | Role::Stream(_) => return Poll::Ready(Err(Errno(EINVAL))),
         }
-        let link = ready!(self.machine.lock().tcp.poll_accept(self.endpoint(), cx));
-        let mut ends =
-            [(self.me(), link.port), (link.peer, link.peer_port)].map(|end| self.shown(end));
-        if link.is_loopback && self.local.ip().is_unspecified() {
-            let ip = if self.local.is_ipv4() {
-                Ipv4Addr::LOCALHOST.into()
-            } else {
-                Ipv4Addr::LOCALHOST.to_ipv6_mapped().into()
-            };
-            ends = ends.map(|end| SocketAddr::new(ip, end.port()));
-        }
+        let link = ready!(self.machine.lock().tcp.poll_accept(self.endpoint, cx));
+        let own = Peer { node: self.me(), address: link.address, port: link.port };
+        let peer = Peer { node: link.peer, address: link.peer_address, port: link.peer_port };
 
-        let mut accepted = Self::new(&self.machine, Role::Stream(link), ends[0]);
-        (accepted.peer, accepted.options) = (Some(ends[1]), self.options.clone());
+        let mut accepted = Self::new(&self.machine, Role::Stream(link), self.shown(own));
+        (accepted.peer, accepted.options) = (Some(self.shown(peer)), self.options.clone());
         Poll::Ready(Ok(accepted))
     }
 
@@ -277,56 +302,76 @@ impl Socket {
         Poll::Ready(match self.role {
             Role::Stream(link) => Ok(ready!(Stream(&self.machine, link).poll_write(bytes, cx))?),
             Role::Datagrams if bytes.len() > LONGEST_DATAGRAM => Err(Errno(EMSGSIZE)),
-            Role::Datagrams => {
-                let (node, port) =
-                    self.destination(to.or(self.peer).ok_or(Errno(EDESTADDRREQ))?)?;
-                if self.only().is_some_and(|only| only != node) {
-                    return Poll::Ready(Err(Errno(EINVAL)));
-                }
-                self.take_port(0)?;
-                self.take_error()?;
-                let datagram = Datagram {
-                    from: (self.me(), self.local.port()),
-                    port,
-                    bytes: bytes.into(),
-                    is_connected: self.peer.is_some(),
-                };
-                self.machine.lock().outputs.push(Output::Send(node, Packet::Datagram(datagram)));
-                Ok(bytes.len())
-            }
+            Role::Datagrams => self.send_datagram(bytes, to).map(|()| bytes.len()),
             // Linux says so in place of `ENOTCONN` (send(2), under BUGS).
-            Role::Undecided | Role::Listener | Role::Unreachable => Err(Errno(EPIPE)),
+            Role::Undecided | Role::Listener => Err(Errno(EPIPE)),
         })
+    }
+
+    fn send_datagram(&mut self, bytes: &[u8], to: Option<SocketAddr>) -> Result {
+        let peer = self.destination(to.or(self.peer).ok_or(Errno(EDESTADDRREQ))?)?;
+        self.take_port(0)?;
+        self.take_error()?;
+        if self.with_port(|port| port.is_shut[1]) {
+            return Err(Errno(EPIPE));
+        }
+        let (me, source) = (self.me(), self.endpoint.scope.source(peer.address));
+        let datagram = Datagram {
+            from: (me, self.local.port()),
+            port: peer.port,
+            bytes: bytes.into(),
+            is_connected: self.peer.is_some(),
+            addresses: Uncompared([source, peer.address]),
+        };
+
+        // The buffer has room again once the datagram has left.
+        self.with_port(|port| wake(&mut port.writers));
+        let mut state = self.machine.lock();
+        if peer.node != me {
+            state.outputs.push(Output::Send(peer.node, Packet::Datagram(datagram)));
+        } else if !state.udp.receive(datagram) {
+            state.udp.refuse(self.endpoint, peer);
+        }
+        Ok(())
     }
 
     pub(super) fn poll_receive(
         &mut self,
         most: usize,
         peeks: bool,
+        may_wait: bool,
         cx: &Context<'_>,
-    ) -> Poll<Result<(Vec<u8>, SocketAddr)>> {
+    ) -> Poll<Result<(Vec<u8>, Option<SocketAddr>)>> {
         Poll::Ready(match (self.role, self.peer) {
             (Role::Stream(link), Some(peer)) => {
-                Ok((ready!(Stream(&self.machine, link).poll_read(most, peeks, cx))?, peer))
+                Ok((ready!(Stream(&self.machine, link).poll_read(most, peeks, cx))?, Some(peer)))
             }
             (Role::Datagrams, _) => {
-                self.take_port(0)?;
                 self.take_error()?;
-                let datagram =
-                    ready!(self.machine.lock().udp.port(self.local.port()).poll_receive(peeks, cx));
-                Ok((datagram.bytes.to_vec(), self.shown(datagram.from)))
+                let (next, is_shut) =
+                    self.with_port(|port| (port.poll_receive(peeks, cx), port.is_shut[0]));
+                match next {
+                    Poll::Ready(datagram) => {
+                        Ok((datagram.bytes.to_vec(), Some(self.shown(datagram.sender()))))
+                    }
+                    // Programs end a thread that waits here in this way.
+                    Poll::Pending if is_shut && may_wait => Ok((Vec::new(), None)),
+                    Poll::Pending => return Poll::Pending,
+                }
             }
             _ => Err(Errno(ENOTCONN)),
         })
     }
 
-    pub(super) fn watch(&mut self, cx: &Context<'_>) -> i32 {
-        let (mut state, port) = (self.machine.lock(), self.local.port());
+    pub(super) fn watch(&mut self, wanted: i32, cx: &Context<'_>) -> i32 {
         let when = |holds: bool, events: i32| if holds { events } else { 0 };
         match self.role {
-            Role::Listener => when(state.tcp.watch_listener(self.endpoint(), cx), EPOLLIN),
+            Role::Listener => {
+                when(self.machine.lock().tcp.watch_listener(self.endpoint, cx), EPOLLIN)
+            }
             Role::Stream(link) => {
-                let ready = state.tcp.connection(link).watch(cx);
+                let ready =
+                    self.machine.lock().tcp.connection(link).watch(wanted & EPOLLIN != 0, cx);
                 when(ready.has_bytes, EPOLLIN)
                     | when(ready.has_room, EPOLLOUT)
                     | when(ready.has_ended, EPOLLIN | EPOLLRDHUP)
@@ -335,15 +380,16 @@ impl Socket {
                     | when(ready.is_dead, EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLHUP)
                     | when(ready.has_error, EPOLLERR)
             }
-            Role::Datagrams if port != 0 => {
-                EPOLLOUT
-                    | when(state.udp.port(port).watch(cx), EPOLLIN)
-                    | when(state.udp.port(port).is_refused, EPOLLERR)
-            }
-            Role::Datagrams | Role::Undecided | Role::Unreachable => {
+            Role::Datagrams => self.with_port(|port| {
+                when(port.watch(wanted & EPOLLIN != 0, wanted & EPOLLOUT != 0, cx), EPOLLIN)
+                    | EPOLLOUT
+                    | when(port.is_refused, EPOLLERR)
+                    | when(port.is_shut[0], EPOLLIN | EPOLLRDHUP)
+                    | when(port.is_shut == [true; 2], EPOLLHUP)
+            }),
+            Role::Undecided => {
                 let _ = wait::<()>(&mut self.waiting, cx);
-                when(self.role != Role::Unreachable, EPOLLOUT)
-                    | when(self.role == Role::Undecided, EPOLLHUP)
+                EPOLLOUT | EPOLLHUP
             }
         }
     }
@@ -354,7 +400,7 @@ impl Socket {
 
     pub(super) fn peer_address(&self) -> Result<SocketAddr> {
         let is_connected =
-            self.link().is_none_or(|link| self.machine.lock().tcp.connection(link).is_connected());
+            self.link().is_none_or(|link| self.machine.lock().tcp.connection(link).has_peer());
         self.peer.filter(|_| is_connected).ok_or(Errno(ENOTCONN))
     }
 
@@ -362,14 +408,24 @@ impl Socket {
         match self.role {
             Role::Stream(link) => {
                 self.peer_address()?;
+                self.end_connect(true);
                 self.machine.lock().tcp.connection(link).shut_down(how != SHUT_WR, how != SHUT_RD);
             }
             Role::Listener if how == SHUT_WR => {}
             Role::Listener => {
                 self.role = Role::Undecided;
-                wake(&mut self.machine.lock().tcp.stop_listening(self.endpoint()));
+                wake(&mut self.machine.lock().tcp.stop_listening(self.endpoint));
             }
-            Role::Undecided | Role::Unreachable | Role::Datagrams => return Err(Errno(ENOTCONN)),
+            Role::Undecided => return Err(Errno(ENOTCONN)),
+            // Linux does it even where it reports that there is no peer.
+            Role::Datagrams => {
+                self.with_port(|port| {
+                    port.is_shut =
+                        [port.is_shut[0] || how != SHUT_WR, port.is_shut[1] || how != SHUT_RD];
+                    port.wake_all();
+                });
+                self.peer_address()?;
+            }
         }
         Ok(())
     }
@@ -377,7 +433,7 @@ impl Socket {
     pub(super) fn readable(&self) -> usize {
         match (self.role, self.local.port()) {
             (Role::Stream(link), _) => self.machine.lock().tcp.connection(link).readable(),
-            (Role::Datagrams, port @ 1..) => self.machine.lock().udp.port(port).readable(),
+            (Role::Datagrams, 1..) => self.machine.lock().udp.port(self.endpoint).readable(),
             _ => 0,
         }
     }
@@ -388,8 +444,8 @@ impl Socket {
                 let stream = Stream(&self.machine, link);
                 Ok(stream.noted("connect to", stream.with(|connection| connection.take_error()))?)
             }
-            (Role::Datagrams, port @ 1..)
-                if std::mem::take(&mut self.machine.lock().udp.port(port).is_refused) =>
+            (Role::Datagrams, 1..)
+                if std::mem::take(&mut self.machine.lock().udp.port(self.endpoint).is_refused) =>
             {
                 self.machine.inject(Injected::LostPeer);
                 Err(Errno(ECONNREFUSED))
@@ -422,23 +478,33 @@ impl Socket {
         Ok(number.to_ne_bytes().to_vec())
     }
 
+    pub(super) fn is_over(&self) -> bool {
+        self.link().is_some_and(|link| self.machine.lock().tcp.connection(link).is_over())
+    }
+
+    /// Its state, by the numbers of Linux's `tcp_states.h`.
+    pub(super) fn state(&self) -> u8 {
+        let [established, syn_sent, closed, close_wait, listening] = [1, 2, 7, 8, 10];
+        match self.role {
+            Role::Listener => listening,
+            Role::Datagrams if self.peer.is_some() => established,
+            Role::Undecided | Role::Datagrams => closed,
+            Role::Stream(link) => match self.machine.lock().tcp.connection(link) {
+                connection if connection.is_over() => closed,
+                connection if !connection.is_connected() => syn_sent,
+                connection if connection.has_got_end => close_wait,
+                _ => established,
+            },
+        }
+    }
+
     /// A `tcp_info` with its state and the size of its segments. The simulated TCP keeps no statistics.
     fn information(&self) -> Vec<u8> {
         const BYTES: usize = 232;
         const SEGMENT_SIZES: [usize; 2] = [16, 20];
-        let [established, syn_sent, closed, close_wait, listening] = [1, 2, 7, 8, 10];
 
         let mut bytes = vec![0; BYTES];
-        bytes[0] = match self.role {
-            Role::Listener | Role::Unreachable => listening,
-            Role::Undecided | Role::Datagrams => closed,
-            Role::Stream(link) => match self.machine.lock().tcp.connection(link) {
-                connection if connection.is_dead => closed,
-                connection if !connection.is_connected() => syn_sent,
-                connection if connection.has_peer_ended => close_wait,
-                _ => established,
-            },
-        };
+        bytes[0] = self.state();
         for place in SEGMENT_SIZES {
             bytes[place..place + 4].copy_from_slice(&(SEGMENT_BYTES as u32).to_ne_bytes());
         }
@@ -451,9 +517,9 @@ impl Socket {
         match (self.role, self.local.port()) {
             (Role::Stream(link), _) => state.tcp.connection(link).options = options,
             (Role::Listener, _) => {
-                state.tcp.listeners.entry(self.endpoint()).or_default().options = options;
+                state.tcp.listeners.entry(self.endpoint).or_default().options = options;
             }
-            (Role::Datagrams, port @ 1..) => state.udp.port(port).buffer = options.receive_buffer,
+            (Role::Datagrams, 1..) => state.udp.port(self.endpoint).buffer = options.receive_buffer,
             _ => {}
         }
     }
@@ -462,10 +528,11 @@ impl Socket {
 impl Drop for Socket {
     fn drop(&mut self) {
         match self.role {
-            Role::Undecided | Role::Unreachable => {}
-            Role::Listener => _ = self.machine.lock().tcp.stop_listening(self.endpoint()),
+            Role::Undecided => {}
+            Role::Listener => _ = self.machine.lock().tcp.stop_listening(self.endpoint),
             Role::Stream(link) => Stream(&self.machine, link).close(),
-            Role::Datagrams => self.machine.lock().udp.close(self.local.port()),
+            Role::Datagrams => self.machine.lock().udp.close(self.endpoint),
         }
+        self.machine.lock().tcp.exchange();
     }
 }

@@ -1,7 +1,7 @@
 //! The calls of sockets, and how long each of them waits.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Waker};
 
 use synod_tracer::Error::{Errno, Refused};
@@ -17,6 +17,18 @@ use crate::{hosts, lock};
 impl Description {
     const fn is_of_pair(&self) -> bool {
         matches!(&self.kind, Kind::Pipe(end) if end.socket_type.is_some())
+    }
+
+    pub(super) const fn is_socket(&self) -> bool {
+        matches!(self.kind, Kind::Socket(_) | Kind::Netlink(_)) || self.is_of_pair()
+    }
+
+    fn is_stream(&self) -> bool {
+        match &self.kind {
+            Kind::Socket(socket) => lock(socket).role() != Role::Datagrams,
+            Kind::Pipe(end) => end.socket_type == Some(SOCK_STREAM),
+            _ => false,
+        }
     }
 
     fn socket(&self) -> Result<std::sync::MutexGuard<'_, Socket>> {
@@ -37,16 +49,98 @@ impl Thread {
         description: &Description,
         flags: i32,
         timeout: i32,
-        poll: impl FnMut(&Context<'_>) -> Poll<Result<T>>,
+        mut poll: impl FnMut(&Context<'_>) -> Poll<Result<T>>,
     ) -> Result<T> {
-        if flags & (MSG_OOB | MSG_WAITALL | MSG_ERRQUEUE) != 0 {
-            return Err(Refused(format!("whose flags {flags:#x} are not simulated")));
+        if flags & MSG_OOB != 0 {
+            return Err(Refused("whose flag MSG_OOB is not simulated".to_owned()));
         }
         let timeout = match &description.kind {
             Kind::Pipe(end) => lock(&end.options).timeout(timeout),
             _ => description.socket()?.options.timeout(timeout),
         };
-        self.transfer(description.is_blocking() && flags & MSG_DONTWAIT == 0, timeout, poll)
+        self.transfer(description.is_blocking() && flags & MSG_DONTWAIT == 0, timeout, |cx| {
+            let result = poll(cx);
+            self.machine().lock().tcp.exchange();
+            result
+        })
+    }
+
+    fn socket_at(&self, fd: Fd) -> Result<Arc<Description>> {
+        Some(self.usable(fd)?).filter(|it| it.is_socket()).ok_or(Errno(ENOTSOCK))
+    }
+
+    /// It takes all bytes, unless it must not wait, or a timeout or an error comes first.
+    pub(super) fn put_bytes(
+        &self,
+        description: &Description,
+        bytes: &[u8],
+        flags: i32,
+        to: Option<SocketAddr>,
+    ) -> Result<usize> {
+        let mut enclosed = std::mem::take(&mut *lock(&self.enclosed));
+        let mut count = 0;
+        if let Kind::Netlink(socket) = &description.kind {
+            lock(socket).send(bytes, &self.interfaces(), self.process_id())?;
+            return Ok(bytes.len());
+        }
+        let result = self.poll_socket(description, flags, SO_SNDTIMEO, |cx| {
+            loop {
+                count += std::task::ready!(match &description.kind {
+                    Kind::Pipe(end) => end.poll_write(&bytes[count..], &mut enclosed, cx),
+                    // The error is left for the next call.
+                    _ if count > 0 && description.watch(EPOLLOUT, cx) & EPOLLERR != 0 =>
+                        return Poll::Ready(Ok(())),
+                    _ => description.socket()?.poll_send(&bytes[count..], to, cx),
+                })?;
+                if count == bytes.len() {
+                    return Poll::Ready(Ok(()));
+                }
+            }
+        });
+
+        if count == 0 {
+            result?;
+        } else if result.is_err()
+            && let Some(link) = description.socket().ok().and_then(|socket| socket.link())
+        {
+            Stream(self.machine(), link).note_write(count, bytes.len());
+        }
+        self.may_stall();
+        Ok(count)
+    }
+
+    pub(super) fn take_bytes(
+        &self,
+        description: &Description,
+        most: usize,
+        flags: i32,
+    ) -> Result<(Vec<u8>, Option<SocketAddr>)> {
+        let peeks = flags & MSG_PEEK != 0;
+        if let Kind::Netlink(socket) = &description.kind {
+            // An answer passes no turn on, because a static may keep it, and the first run must schedule like the others.
+            let poll =
+                |cx: &Context<'_>| lock(socket).poll_receive(peeks, cx).map(|it| Ok((it, None)));
+            return match poll(&Context::from_waker(Waker::noop())) {
+                Poll::Ready(result) => result,
+                Poll::Pending => self.transfer(
+                    description.is_blocking() && flags & MSG_DONTWAIT == 0,
+                    None,
+                    poll,
+                ),
+            };
+        }
+        // No option that fills this queue can be set, and reading it never waits (recv(2)).
+        if flags & MSG_ERRQUEUE != 0 && matches!(description.kind, Kind::Socket(_)) {
+            return Err(Errno(EAGAIN));
+        }
+        let may_wait = description.is_blocking() && flags & MSG_DONTWAIT == 0;
+        self.poll_socket(description, flags, SO_RCVTIMEO, |cx| match &description.kind {
+            Kind::Pipe(end) => end.poll_read(most, peeks, cx).map_ok(|(bytes, enclosed)| {
+                *lock(&self.enclosed) = enclosed;
+                (bytes, None)
+            }),
+            _ => description.socket()?.poll_receive(most, peeks, may_wait, cx),
+        })
     }
 
     /// Receives so many bytes of a stream, unless its end, a timeout or an error comes first.
@@ -111,7 +205,7 @@ impl Sockets for Thread {
     }
 
     fn listen(&self, fd: Fd, backlog: usize) -> Result {
-        let description = self.description(fd)?;
+        let description = self.socket_at(fd)?;
         match &description.kind {
             Kind::Pipe(end) if end.socket_type.is_some() => lock(&end.naming).listen(backlog),
             _ => description.socket()?.listen(backlog),
@@ -119,7 +213,7 @@ impl Sockets for Thread {
     }
 
     fn accept(&self, fd: Fd, flags: i32) -> Result<(Fd, Option<SocketAddr>)> {
-        let description = self.description(fd)?;
+        let description = self.socket_at(fd)?;
         if let Kind::Pipe(end) = &description.kind {
             let accepted = self.poll_socket(&description, 0, SO_RCVTIMEO, |cx| {
                 lock(&end.naming).poll_accept(cx)
@@ -135,7 +229,7 @@ impl Sockets for Thread {
     }
 
     fn connect(&self, fd: Fd, address: SocketAddr) -> Result {
-        let description = self.description(fd)?;
+        let description = self.socket_at(fd)?;
         let is_repeated = description.socket()?.is_connecting();
         if !is_repeated {
             description.socket()?.connect(address)?;
@@ -148,7 +242,13 @@ impl Sockets for Thread {
             if !can_have_result {
                 return Poll::Pending;
             }
-            Stream(self.machine(), link).poll_connected(cx).map_err(Into::into)
+            let stream = Stream(self.machine(), link);
+            if is_repeated && stream.with(|connection| connection.is_over()) {
+                let error =
+                    stream.noted("connect to", stream.with(|connection| connection.take_error()));
+                return Poll::Ready(error.map_err(Into::into).and(Err(Errno(ECONNABORTED))));
+            }
+            stream.poll_connected(cx).map_err(Into::into)
         });
         match result {
             Err(Errno(EAGAIN)) => Err(Errno(if is_repeated { EALREADY } else { EINPROGRESS })),
@@ -161,75 +261,33 @@ impl Sockets for Thread {
         }
     }
 
-    /// It takes all bytes, unless it must not wait, or a timeout or an error comes first.
     fn send(&self, fd: Fd, bytes: &[u8], flags: i32, to: Option<SocketAddr>) -> Result<usize> {
-        let mut enclosed = std::mem::take(&mut *lock(&self.enclosed));
-        let (description, mut count) = (self.description(fd)?, 0);
-        if let Kind::Netlink(socket) = &description.kind {
-            lock(socket).send(bytes, &self.interfaces(), self.process_id())?;
-            return Ok(bytes.len());
-        }
-        let result = self.poll_socket(&description, flags, SO_SNDTIMEO, |cx| {
-            loop {
-                count += std::task::ready!(match &description.kind {
-                    Kind::Pipe(end) => end.poll_write(&bytes[count..], &mut enclosed, cx),
-                    // The error is left for the next call.
-                    _ if count > 0 && description.watch(EPOLLOUT, cx) & EPOLLERR != 0 =>
-                        return Poll::Ready(Ok(())),
-                    _ => description.socket()?.poll_send(&bytes[count..], to, cx),
-                })?;
-                if count == bytes.len() {
-                    return Poll::Ready(Ok(()));
-                }
-            }
-        });
-
-        if count == 0 {
-            result?;
-        } else if result.is_err()
-            && let Some(link) = description.socket().ok().and_then(|socket| socket.link())
-        {
-            Stream(self.machine(), link).note_write(count, bytes.len());
-        }
-        self.may_stall();
-        Ok(count)
+        self.put_bytes(&*self.socket_at(fd)?, bytes, flags, to)
     }
 
     fn receive(&self, fd: Fd, most: usize, flags: i32) -> Result<(Vec<u8>, Option<SocketAddr>)> {
-        let (description, peeks) = (self.description(fd)?, flags & MSG_PEEK != 0);
-        if let Kind::Netlink(socket) = &description.kind {
-            // An answer passes no turn on, because a static may keep it, and the first run must schedule like the others.
-            let poll =
-                |cx: &Context<'_>| lock(socket).poll_receive(peeks, cx).map(|it| Ok((it, None)));
-            return match poll(&Context::from_waker(Waker::noop())) {
-                Poll::Ready(result) => result,
-                Poll::Pending => self.transfer(
-                    description.is_blocking() && flags & MSG_DONTWAIT == 0,
-                    None,
-                    poll,
-                ),
-            };
-        }
-        // No option that fills this queue can be set, and reading it never waits (recv(2)).
-        if flags & MSG_ERRQUEUE != 0 && matches!(description.kind, Kind::Socket(_)) {
-            return Err(Errno(EAGAIN));
-        }
-        if flags & MSG_WAITALL != 0
-            && !peeks
-            && self.option(fd, [SOL_SOCKET, SO_TYPE])? == SOCK_STREAM.to_ne_bytes()
-        {
-            return self.receive_all(fd, most, flags & !MSG_WAITALL);
-        }
-        self.poll_socket(&description, flags, SO_RCVTIMEO, |cx| match &description.kind {
-            Kind::Pipe(end) => end.poll_read(most, peeks, cx).map_ok(|(bytes, enclosed)| {
-                *lock(&self.enclosed) = enclosed;
-                (bytes, None)
+        let description = self.socket_at(fd)?;
+        let may_wait = flags & MSG_DONTWAIT == 0 && description.is_blocking();
+        match flags & (MSG_WAITALL | MSG_PEEK) {
+            _ if !description.is_stream() => self.take_bytes(&description, most, flags),
+            // Without room it still waits for a byte, and leaves that.
+            _ if most == 0 => self
+                .take_bytes(&description, 1, flags | MSG_PEEK)
+                .map(|(_, sender)| (Vec::new(), sender)),
+            MSG_WAITALL if may_wait => self.receive_all(fd, most, flags & !MSG_WAITALL),
+            _ if may_wait && flags & MSG_WAITALL != 0 => {
+                Err(Refused("which cannot wait under both MSG_PEEK and MSG_WAITALL".to_owned()))
+            }
+            _ => self.take_bytes(&description, most, flags).inspect(|(bytes, _)| {
+                // Linux meets the error while it looks for the rest, and drops it.
+                if let Kind::Pipe(end) = &description.kind
+                    && flags & MSG_WAITALL != 0
+                    && bytes.len() < most
+                {
+                    end.take_error();
+                }
             }),
-            _ => description
-                .socket()?
-                .poll_receive(most, peeks, cx)
-                .map_ok(|(bytes, from)| (bytes, Some(from))),
-        })
+        }
     }
 
     fn enclose(&self, enclosed: &[Fd]) -> Result {
@@ -246,32 +304,33 @@ impl Sockets for Thread {
     }
 
     fn shut_down(&self, fd: Fd, how: i32) -> Result {
-        let description = self.description(fd)?;
+        let description = self.socket_at(fd)?;
         match &description.kind {
             Kind::Pipe(end) if end.socket_type.is_some() => end.shut_down(how),
             _ => description.socket()?.shut_down(how)?,
         }
+        self.machine().lock().tcp.exchange();
         Ok(())
     }
 
     fn local_address(&self, fd: Fd) -> Result<Option<SocketAddr>> {
-        let description = self.description(fd)?;
+        let description = self.socket_at(fd)?;
         if description.is_of_pair() { Ok(None) } else { Ok(Some(description.socket()?.local)) }
     }
 
     fn peer_address(&self, fd: Fd) -> Result<Option<SocketAddr>> {
         self.count_call();
-        let description = self.description(fd)?;
-        if description.is_of_pair() {
-            Ok(None)
-        } else {
-            description.socket()?.peer_address().map(Some)
+        let description = self.socket_at(fd)?;
+        match &description.kind {
+            Kind::Pipe(end) if end.has_peer() => Ok(None),
+            Kind::Pipe(_) => Err(Errno(ENOTCONN)),
+            _ => description.socket()?.peer_address().map(Some),
         }
     }
 
     fn option(&self, fd: Fd, key: [i32; 2]) -> Result<Vec<u8>> {
         self.count_call();
-        let description = self.description(fd)?;
+        let description = self.socket_at(fd)?;
         if matches!(description.kind, Kind::Netlink(_)) {
             return super::options::Options::default().get(key);
         }
@@ -294,7 +353,7 @@ impl Sockets for Thread {
     }
 
     fn set_option(&self, fd: Fd, key: [i32; 2], value: &[u8]) -> Result {
-        let description = self.description(fd)?;
+        let description = self.socket_at(fd)?;
         if matches!(description.kind, Kind::Netlink(_)) {
             return Ok(());
         }

@@ -34,7 +34,6 @@ const CONSTANTS: &[(&str, &str)] = &[
     ("/proc/filesystems", "nodev\tsysfs\nnodev\tproc\n\text4\n"),
     ("/proc/loadavg", "0.00 0.00 0.00 1/1 1\n"),
     ("/proc/mounts", MOUNTS),
-    ("/proc/net/dev", DEVICES),
     ("/proc/swaps", "Filename\tType\tSize\tUsed\tPriority\n"),
     ("/proc/vmstat", "pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\npgfault 0\npgmajfault 0\n"),
     (
@@ -46,7 +45,6 @@ const CONSTANTS: &[(&str, &str)] = &[
         "1 1 254:0 / / rw,relatime - ext4 /dev/vda rw\n2 1 0:1 / /proc rw - proc proc rw\n3 1 0:2 / /sys ro - sysfs sysfs ro\n",
     ),
     ("/proc/self/mounts", MOUNTS),
-    ("/proc/self/net/dev", DEVICES),
     ("/proc/self/oom_score_adj", "0\n"),
     ("/proc/sys/fs/file-max", "1048576\n"),
     ("/proc/sys/fs/nr_open", "1048576\n"),
@@ -89,7 +87,6 @@ static FILES: LazyLock<BTreeMap<String, Make>> = LazyLock::new(|| {
     let made: [(&str, Function); _] = [
         ("cpuinfo", |_| PROCESSORS.clone()),
         ("meminfo", Thread::memory_text),
-        ("net/route", Thread::routes_text),
         ("stat", Thread::statistics_text),
         ("uptime", |it| format!("{0}.00 {0}.00\n", it.reading(Clock::Monotonic).as_secs())),
         ("version", |_| format!("Linux version {} (synod) #1 SMP\n", RELEASE.trim_end())),
@@ -108,6 +105,20 @@ static FILES: LazyLock<BTreeMap<String, Make>> = LazyLock::new(|| {
     ];
     for (name, make) in made {
         add(format!("/proc/{name}"), Box::new(make));
+    }
+
+    let of_network: [(&str, Function); _] = [
+        ("dev", |_| DEVICES.to_owned()),
+        ("route", Thread::routes_text),
+        ("tcp", |it| it.internet_sockets_text(false, false)),
+        ("tcp6", |it| it.internet_sockets_text(false, true)),
+        ("udp", |it| it.internet_sockets_text(true, false)),
+        ("udp6", |it| it.internet_sockets_text(true, true)),
+        ("unix", Thread::unix_sockets_text),
+    ];
+    for (name, make) in of_network {
+        add(format!("/proc/net/{name}"), Box::new(make));
+        add(format!("/proc/self/net/{name}"), Box::new(make));
     }
 
     // Each processor is a core of its own, in one package.
@@ -247,14 +258,17 @@ impl Thread {
             "/cwd" => Some(self.absolute(&subject.process.inherited().directory)),
             rest => {
                 let fd = rest.strip_prefix("/fd/")?.parse().ok()?;
-                Some(match &subject.description(fd).ok()?.kind {
+                let description = subject.description(fd).ok()?;
+                Some(match &description.kind {
                     // A listing of the descriptors has locked its own.
                     Kind::File(file) => {
                         file.try_lock().map_or(DESCRIPTORS.into(), |it| self.absolute(it.path()))
                     }
-                    Kind::Socket(_) | Kind::Netlink(_) => format!("socket:[{fd}]").into(),
+                    _ if description.is_socket() => {
+                        format!("socket:[{}]", description.inode).into()
+                    }
                     Kind::Null => "/dev/null".into(),
-                    _ => format!("pipe:[{fd}]").into(),
+                    _ => format!("pipe:[{}]", description.inode).into(),
                 })
             }
         }

@@ -187,7 +187,7 @@ fn prepare(kernel: &Thread, program: &Program, stdin: Kind) -> Result {
         .file("/etc/machine-id", format!("{:032x}\n", machine.lock().id.0 + 1))
         .directory(HOME);
     for (path, contents) in of_system.files.iter().chain(&program.files) {
-        let key = kernel.key(At(AT_FDCWD, path))?;
+        let key = kernel.key_of_name(At(AT_FDCWD, path))?;
         machine.lock().disk.adopt(&key, contents.clone());
     }
     machine.lock().disk.has_event = false;

@@ -14,6 +14,7 @@ use super::counter::Timers;
 use super::descriptors::{Description, Table};
 use super::process::Process;
 use super::program::Own;
+use super::real_names::RealNames;
 use super::scheduler::Scheduler;
 use crate::lock;
 use crate::machine::Machine;
@@ -65,6 +66,9 @@ pub(super) struct Tree {
     pub(super) spending: AtomicU64,
     /// How many writes could have been followed by a stall.
     pub(super) writes: AtomicU64,
+    /// How many files, sockets and others its processes have opened.
+    pub(super) opened: AtomicU64,
+    pub(super) real_names: Mutex<RealNames>,
     /// How many threads it has started.
     pub(super) started: AtomicU64,
     /// The real identities of its abandoned threads, which can never be joined.
@@ -96,6 +100,8 @@ impl Tree {
             spent: AtomicU64::new(0),
             spending: AtomicU64::new(0),
             writes: AtomicU64::new(0),
+            opened: AtomicU64::new(0),
+            real_names: Mutex::default(),
             started: AtomicU64::new(0),
             abandoned: Mutex::default(),
             phase: AtomicU8::new(Phase::Running as u8),

@@ -1,6 +1,8 @@
-//! Finds the name on the disk that a path means, through `..` and the node's symbolic links.
+//! Finds the name on the disk that a path means, through `..` and symbolic links.
 
-use std::path::{Component, Path, PathBuf};
+use std::ffi::OsStr;
+use std::os::unix::ffi::OsStrExt as _;
+use std::path::{Path, PathBuf};
 
 use synod_tracer::Error::Errno;
 use synod_tracer::libc::{AT_FDCWD, ELOOP, ENAMETOOLONG, ENOENT, ENOTDIR};
@@ -16,14 +18,52 @@ const LONGEST_NAME: usize = 255;
 /// The most symbolic links on the way to one file (path_resolution(7)).
 const MOST_LINKS: u32 = 40;
 
+/// What a path ends with. Only a name can be created, removed or renamed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Last {
+    Name,
+    /// A name and a slash, which only a directory may have.
+    Slash,
+    Dot,
+    Dots,
+    Root,
+}
+
+impl Last {
+    pub(super) fn of(path: &Path) -> Self {
+        let bytes = path.as_os_str().as_bytes();
+        match bytes.rsplit(|byte| *byte == b'/').find(|part| !part.is_empty()) {
+            None => Self::Root,
+            Some(b".") => Self::Dot,
+            Some(b"..") => Self::Dots,
+            Some(_) if bytes.ends_with(b"/") => Self::Slash,
+            Some(_) => Self::Name,
+        }
+    }
+
+    pub(super) const fn is_name(self) -> bool {
+        matches!(self, Self::Name | Self::Slash)
+    }
+}
+
 impl Thread {
     /// The one name of a path on the disk. Within the working directory it is relative, so that stories are the same in
     /// every checkout, and `synod_test::fs` means the same file.
     pub(super) fn key(&self, at: At<'_>) -> Result<PathBuf> {
-        self.resolve_path(at, true)
+        let key = self.resolve_path(at, true)?;
+        if Last::of(at.1) == Last::Slash && self.entry(&key).is_ok_and(|it| it != Entry::Directory)
+        {
+            return Err(Errno(ENOTDIR));
+        }
+        Ok(key)
     }
 
-    /// The same for a call that means a symbolic link itself, and not its target.
+    /// The same for a call that looks at a symbolic link itself. A slash after the link still means its target.
+    pub(super) fn key_of_link(&self, at: At<'_>) -> Result<PathBuf> {
+        if Last::of(at.1) == Last::Slash { self.key(at) } else { self.key_of_name(at) }
+    }
+
+    /// The same for a call that creates, removes or renames the last name.
     pub(super) fn key_of_name(&self, at: At<'_>) -> Result<PathBuf> {
         self.resolve_path(at, false)
     }
@@ -39,16 +79,11 @@ impl Thread {
             whole.push(&self.process.inherited().directory);
         }
 
-        let must_be_directory = path.as_os_str().as_encoded_bytes().ends_with(b"/");
-        self.walk(&mut whole, path, follows_last || must_be_directory, &mut 0)?;
-        let key = self.key_of(&whole);
-        if must_be_directory && self.entry(&key).is_ok_and(|entry| entry != Entry::Directory) {
-            return Err(Errno(ENOTDIR));
-        }
-        Ok(key)
+        self.walk(&mut whole, path, follows_last, &mut 0)?;
+        Ok(self.key_of(&whole))
     }
 
-    /// Moves an absolute path along another. `links` counts the symbolic links that have been followed.
+    /// Moves an absolute path along another, as path_resolution(7) says. `links` counts the symbolic links that have been followed.
     fn walk(
         &self,
         whole: &mut PathBuf,
@@ -56,24 +91,26 @@ impl Thread {
         follows_last: bool,
         links: &mut u32,
     ) -> Result {
-        let has_links = !self.machine().lock().disk.link_targets.is_empty();
-        let mut parts = path.components().peekable();
+        if path.has_root() {
+            whole.push("/");
+        }
+        let parts = path.as_os_str().as_bytes().split(|byte| *byte == b'/');
+        let mut parts = parts.filter(|part| !part.is_empty()).peekable();
         while let Some(part) = parts.next() {
-            match part {
-                Component::ParentDir if self.entry(&self.key_of(whole))? != Entry::Directory => {
-                    return Err(Errno(ENOTDIR));
+            if matches!(part, b"." | b"..") {
+                self.check_directory(&self.key_of(whole))?;
+                if part == b".." {
+                    whole.pop();
                 }
-                Component::ParentDir => _ = whole.pop(),
-                Component::CurDir => {}
-                Component::Normal(name) if name.len() > LONGEST_NAME => {
-                    return Err(Errno(ENAMETOOLONG));
-                }
-                part => whole.push(part),
+                continue;
+            }
+            if part.len() > LONGEST_NAME {
+                return Err(Errno(ENAMETOOLONG));
             }
 
-            if has_links
-                && (follows_last || parts.peek().is_some())
-                && let Some(target) = self.own_link(&self.key_of(whole))
+            whole.push(OsStr::from_bytes(part));
+            if (follows_last || parts.peek().is_some())
+                && let Some(target) = self.link_at(&self.key_of(whole))
             {
                 *links += 1;
                 if *links > MOST_LINKS {
@@ -86,6 +123,10 @@ impl Thread {
         Ok(())
     }
 
+    pub(super) fn check_directory(&self, key: &Path) -> Result {
+        if self.entry(key)? == Entry::Directory { Ok(()) } else { Err(Errno(ENOTDIR)) }
+    }
+
     fn key_of(&self, whole: &Path) -> PathBuf {
         let working = &self.machine().system().directory;
         if is_within(whole, working) {
@@ -95,11 +136,5 @@ impl Thread {
         } else {
             whole.to_owned()
         }
-    }
-
-    /// The target of a symbolic link that the node has made.
-    pub(super) fn own_link(&self, key: &Path) -> Option<PathBuf> {
-        let disk = &self.machine().lock().disk;
-        disk.link_targets.get(&disk.image.get(key)?).cloned()
     }
 }

@@ -120,7 +120,7 @@ mod tests {
                 query.extend([label.len() as u8].into_iter().chain(label.bytes()));
             }
             for end in 0..=query.len() {
-                let datagram = Datagram { from: (JOB, 1), port: DNS_PORT, bytes: query[..end].into(), is_connected: true };
+                let datagram = Datagram { from: (JOB, 1), port: DNS_PORT, bytes: query[..end].into(), is_connected: true, addresses: crate::Uncompared(Default::default()) };
                 prop_assert_eq!(looked_up(&Packet::Datagram(datagram)), (end == query.len()).then(|| labels.join(".")));
             }
         }

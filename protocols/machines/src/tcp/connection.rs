@@ -37,7 +37,11 @@ pub(crate) struct Connection {
     pub(crate) options: Options,
     pub(super) sender: Sender,
     timers: Timers,
-    pub(super) waiting: Vec<Waker>,
+    /// When its timers next have something to do.
+    pub(super) due: Option<Time>,
+    waiting: Vec<Waker>,
+    /// Those whom new bytes do not concern. An edge-triggered `epoll` would report events that Linux does not.
+    waiting_for_others: Vec<Waker>,
 
     /// The number of the next part, and those that have overtaken it.
     expected: u64,
@@ -46,7 +50,9 @@ pub(crate) struct Connection {
     bytes_read: usize,
     /// How many had been read when the peer was last told.
     bytes_announced: usize,
-    pub(crate) has_peer_ended: bool,
+    /// Whether reads end: because it has got the end of the stream, or has shut down its reading.
+    has_peer_ended: bool,
+    pub(crate) has_got_end: bool,
 
     is_shut_down: bool,
     /// The end of the stream, until it follows the writes of this step.
@@ -87,6 +93,21 @@ impl Connection {
         self.cookie.is_some() && !self.is_dead
     }
 
+    /// Whether it has failed, or both ends have ended their streams. Linux calls that closed.
+    pub(crate) fn is_over(&self) -> bool {
+        self.is_dead
+            || self.has_got_end && self.is_shut_down && self.end.is_none() && self.sender.is_empty()
+    }
+
+    pub(crate) fn has_peer(&self) -> bool {
+        self.is_connected() && !self.is_over()
+    }
+
+    fn wake_all(&mut self) {
+        wake(&mut self.waiting);
+        wake(&mut self.waiting_for_others);
+    }
+
     /// Waits until the peer has acknowledged all that was written.
     pub(crate) fn poll_delivered(&mut self, cx: &Context<'_>) -> Poll<()> {
         let is_done = !self.is_connected() || self.sender.is_empty() && !self.sender.has_news();
@@ -105,9 +126,10 @@ impl Connection {
         self.error.take().map_or(Ok(()), |kind| Err(kind.into()))
     }
 
-    /// Its next change wakes the caller.
-    pub(crate) fn watch(&mut self, cx: &Context<'_>) -> Readiness {
-        let _ = wait::<()>(&mut self.waiting, cx);
+    /// Its next change wakes the caller. New bytes wake only one that `reads`.
+    pub(crate) fn watch(&mut self, reads: bool, cx: &Context<'_>) -> Readiness {
+        let _ =
+            wait::<()>(if reads { &mut self.waiting } else { &mut self.waiting_for_others }, cx);
         Readiness {
             has_bytes: !self.readable.is_empty(),
             has_room: self.cookie.is_some() && self.room() > 0,
@@ -133,9 +155,9 @@ impl Connection {
         peeks: bool,
         cx: &Context<'_>,
     ) -> Poll<io::Result<Vec<u8>>> {
-        if self.readable.is_empty() && !self.has_peer_ended && most > 0 {
+        if self.readable.is_empty() && !self.has_got_end && most > 0 {
             self.take_error()?;
-            if !self.is_dead {
+            if !self.is_dead && !self.has_peer_ended {
                 return wait(&mut self.waiting, cx);
             }
         }
@@ -173,7 +195,7 @@ impl Connection {
         if writing {
             self.end_stream(false);
         }
-        wake(&mut self.waiting);
+        self.wake_all();
     }
 
     pub(crate) fn end_stream(&mut self, is_killed: bool) {
@@ -185,6 +207,7 @@ impl Connection {
     /// With unread bytes, Linux resets the connection, so that the peer learns of their loss (RFC 2525, 2.17).
     pub(crate) fn close(&mut self, is_killed: bool) {
         self.waiting.clear();
+        self.waiting_for_others.clear();
         (self.is_closed, self.options.keepalive) = (true, None);
         if self.is_connected() && !self.readable.is_empty() {
             self.reset_reason = Some("it is closed with unread bytes");
@@ -206,7 +229,7 @@ impl Connection {
     fn die(&mut self, error: ErrorKind) {
         if !std::mem::replace(&mut self.is_dead, true) {
             self.error = Some(error);
-            wake(&mut self.waiting);
+            self.wake_all();
         }
     }
 
@@ -228,14 +251,14 @@ impl Connection {
         if !self.readable.is_empty() {
             text += &format!("; {} bytes are unread", self.readable.len());
         }
-        if self.has_peer_ended {
+        if self.has_got_end {
             text += "; the peer has ended its stream";
         }
         text
     }
 
     pub(super) fn holds_port(&self, now: Time) -> bool {
-        let is_closing = self.end.is_some() && !self.has_peer_ended;
+        let is_closing = self.end.is_some() && !self.has_got_end;
         !self.is_dead
             && (!self.is_closed
                 || is_closing
@@ -271,8 +294,13 @@ impl Connection {
         }
 
         // Half of all segments are acknowledgements, which matter only to a writer without room, and to a close that lingers.
-        if !matches!(body, Body::Ack(_) | Body::Probe) || self.room() == 0 || self.is_closed {
-            wake(&mut self.waiting);
+        match body {
+            _ if self.room() == 0 || self.is_closed => self.wake_all(),
+            Body::Ack(_) | Body::Probe => {}
+            Body::Part(_, Part::Data(_) | Part::Encrypted(_)) if self.early.is_empty() => {
+                wake(&mut self.waiting);
+            }
+            _ => self.wake_all(),
         }
         self.timers.hear(now);
         self.sender.window = self.sender.window.max(window);
@@ -296,7 +324,7 @@ impl Connection {
                 self.is_injected = is_injected;
                 self.die(match self.cookie {
                     None => ErrorKind::ConnectionRefused,
-                    Some(_) if self.has_peer_ended => ErrorKind::BrokenPipe,
+                    Some(_) if self.has_got_end && !self.is_shut_down => ErrorKind::BrokenPipe,
                     Some(_) => ErrorKind::ConnectionReset,
                 });
             }
@@ -313,9 +341,10 @@ impl Connection {
             match part {
                 Part::Open => {}
                 Part::End { is_killed } => {
-                    (self.has_peer_ended, self.is_peer_killed) = (true, is_killed);
+                    (self.has_peer_ended, self.has_got_end, self.is_peer_killed) =
+                        (true, true, is_killed);
                 }
-                _ if self.is_closed => {
+                _ if self.is_closed || self.has_peer_ended && self.is_shut_down => {
                     self.reset_reason = Some("more bytes have come after its close");
                     self.die(ErrorKind::ConnectionReset);
                     return self.reset(self.sender.next_number());
@@ -366,7 +395,7 @@ impl Connection {
         }
         if let Some(end) = self.end.take() {
             self.sender.push(end);
-            self.port_held_until = (!self.has_peer_ended).then(|| now + TIME_WAIT);
+            self.port_held_until = (!self.has_got_end).then(|| now + TIME_WAIT);
         }
 
         let buffer = self.window() - self.bytes_read;

@@ -1,32 +1,53 @@
 //! What the two ends of a connection send to each other.
 
 use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use sim_core::id::NodeId;
 use sim_core::machine::Segment as Shown;
 
+use super::{Address, Endpoint};
 pub(super) use crate::Uncompared;
 
 /// The payload of a segment on Ethernet.
 pub(crate) const SEGMENT_BYTES: usize = 1460;
 
 /// A connection, as one of its ends names it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) struct Link {
     pub(crate) peer: NodeId,
     pub(crate) peer_port: u16,
     pub(crate) port: u16,
-    /// Whether a loopback address was dialled.
-    pub(crate) is_loopback: bool,
     /// Tells connections between the same ports apart.
     pub(super) number: u64,
+    pub(crate) address: Address,
+    pub(crate) peer_address: Address,
+}
+
+/// The splitting of writes is drawn from this, so saved cases count on it.
+impl Hash for Link {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.peer, self.peer_port, self.port, self.address != Address::Own, self.number)
+            .hash(state);
+    }
 }
 
 impl Link {
     /// The same connection as the other end names it.
     pub(crate) const fn reversed(self, owner: NodeId) -> Self {
-        Self { peer: owner, peer_port: self.port, port: self.peer_port, ..self }
+        Self {
+            peer: owner,
+            peer_port: self.port,
+            port: self.peer_port,
+            address: self.peer_address,
+            peer_address: self.address,
+            ..self
+        }
+    }
+
+    pub(super) const fn endpoint(self) -> Endpoint {
+        Endpoint::one(self.address, self.port)
     }
 }
 

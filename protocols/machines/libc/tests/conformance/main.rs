@@ -1,4 +1,4 @@
-//! Runs each probe on the real Linux and in a node, and compares the `Debug` text of the answers.
+//! Runs each probe on the real Linux, in a closure and in a traced program, and compares the `Debug` text of the answers.
 //!
 //! A probe gets an empty directory. Its answer must not depend on the user, the load, the sysctls
 //! or the tests in other threads. So it waits for an event and not for a time, and it reports a
@@ -16,23 +16,25 @@
 /// Makes a test of each probe. The compiler reports a probe that is left out as dead code.
 macro_rules! probes {
     ($($(#[$ignored:meta])* $probe:ident),* $(,)?) => {
-        pub(crate) const PROBES: &[&str] = &[$(stringify!($probe)),*];
+        pub(crate) const PROBES: &[(&str, crate::Probe)] =
+            &[$((stringify!($probe), |dir| $probe(dir).map(|answer| format!("{answer:?}")))),*];
 
         mod conforms {
             $(#[test]
             $(#[$ignored])*
             fn $probe() {
-                crate::compare(stringify!($probe), |dir| {
-                    super::$probe(dir).map(|answer| format!("{answer:?}"))
-                });
+                crate::compare(stringify!($probe));
             })*
         }
     };
 }
 
+mod child;
+mod drawn;
 mod files;
 mod glibc;
 mod machine;
+mod manual;
 mod mappings;
 mod own_traps;
 mod sockets;
@@ -42,12 +44,14 @@ mod waiting;
 use std::ffi::{CString, c_int};
 use std::os::fd::{FromRawFd, OwnedFd};
 use std::os::unix::ffi::OsStrExt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{fs, io, process};
 
 use synod_test::{Test, record};
+
+use self::child::Task;
 
 struct Difference {
     probe: &'static str,
@@ -57,27 +61,14 @@ struct Difference {
 }
 
 /// These probes must differ from Linux, and no others may.
-const DIFFERENCES: &[Difference] = &[
-    Difference {
-        probe: "plain_caught_panic",
-        node_says: "panicked at",
-        reason: "any panic fails a test, because tokio would swallow those of tasks",
-    },
-    Difference {
-        probe: "tcp_two_addresses",
-        node_says: "AddrInUse",
-        reason: "a node has one loopback address for both families",
-    },
-    Difference {
-        probe: "tcp_wrong_family",
-        node_says: "the families share the port",
-        reason: "a node has one loopback address for both families",
-    },
-];
+const DIFFERENCES: &[Difference] = &[Difference {
+    probe: "plain_caught_panic",
+    node_says: "panicked at",
+    reason: "any panic fails a test, because tokio would swallow those of tasks",
+}];
 
-#[test]
-fn each_difference_names_a_probe() {
-    let probes = [
+fn probes() -> impl Iterator<Item = (&'static str, Probe)> {
+    [
         files::PROBES,
         glibc::PROBES,
         machine::PROBES,
@@ -86,35 +77,54 @@ fn each_difference_names_a_probe() {
         threads::PROBES,
         waiting::PROBES,
     ]
-    .concat();
+    .concat()
+    .into_iter()
+}
+
+#[test]
+fn each_difference_names_a_probe() {
     for Difference { probe, .. } in DIFFERENCES {
-        assert!(probes.contains(probe), "no probe is called `{probe}`");
+        assert!(probes().any(|(name, _)| name == *probe), "no probe is called `{probe}`");
     }
 }
 
 type Probe = fn(&Path) -> io::Result<String>;
 
-fn compare(name: &str, probe: Probe) {
-    // The process ID separates two runs of this binary. A failed test leaves its files to look at.
+fn answer_of(probe: Probe, dir: &Path) -> String {
+    probe(dir).unwrap_or_else(|error| format!("error: {error}"))
+}
+
+/// The process ID separates two runs of this binary. A failed test leaves its files to look at.
+fn scratch(name: &str) -> PathBuf {
     let root = Path::new(env!("CARGO_TARGET_TMPDIR"))
         .join(format!("conformance/{name}.{}", process::id()));
     let _ = fs::remove_dir_all(&root);
-    let [linux_dir, node_dir] = ["linux", "node"].map(|place| root.join(place));
+    root
+}
+
+fn compare(name: &str) {
+    let (_, probe) = probes().find(|(own, _)| *own == name).unwrap();
+    let root = scratch(name);
+    let [linux_dir, node_dir, kept] = ["linux", "node", "kept"].map(|place| root.join(place));
     fs::create_dir_all(&linux_dir).unwrap();
     fs::create_dir_all(&node_dir).unwrap();
+    let linux =
+        probe(&linux_dir).unwrap_or_else(|error| panic!("the probe fails on Linux: {error}"));
 
-    match probe(&linux_dir) {
-        Ok(linux) => {
-            let answers = answers_of_node(probe, &node_dir, &root.join("kept"));
-            let escaped = files::names_in(&node_dir).unwrap();
-            assert!(escaped.is_empty(), "the node made real files: {escaped:?}");
-            assert!(!answers.is_empty(), "the probe did not run in a node");
-            for node in answers {
-                judge(name, &linux, &node);
-            }
-        }
-        Err(error) => panic!("the probe fails on Linux: {error}"),
+    let dir = node_dir.clone();
+    let answers =
+        in_closure(move || answer_of(probe, &dir), &kept).unwrap_or_else(|failure| vec![failure]);
+    assert!(!answers.is_empty(), "the probe did not run in a node");
+    for node in answers {
+        judge(name, &linux, &node);
     }
+
+    let printed =
+        Task::Probe(name).traced(&node_dir, &kept).unwrap_or_else(|failure| vec![failure]);
+    judge(name, &linux, printed.last().expect("it prints its answer"));
+
+    let escaped = files::names_in(&node_dir).unwrap();
+    assert!(escaped.is_empty(), "the node made real files: {escaped:?}");
     fs::remove_dir_all(root).unwrap();
 }
 
@@ -130,26 +140,27 @@ fn judge(name: &str, linux: &str, node: &str) {
 }
 
 /// The answer of each run, since Synod repeats runs, or else the message of the failure.
-fn answers_of_node(probe: Probe, dir: &Path, kept: &Path) -> Vec<String> {
-    let answers = Arc::new(Mutex::new(Vec::<String>::new()));
-    let (collected, dir) = (Arc::clone(&answers), dir.to_owned());
-    let result = Test::new()
+fn in_closure<T: Send + 'static>(
+    code: impl Fn() -> T + Send + Sync + 'static,
+    kept: &Path,
+) -> Result<Vec<T>, String> {
+    let answers = Arc::new(Mutex::new(Vec::new()));
+    let collected = Arc::clone(&answers);
+    let test = Test::new()
         .nodes(1, async move |_| {
-            let answer = probe(&dir).unwrap_or_else(|error| format!("error: {error}"));
+            let answer = code();
             collected.lock().unwrap().push(answer);
             record(());
             Ok(())
         })
-        .eventually("the probe ends", |seen: &[()]| !seen.is_empty())
-        .faults("none")
-        .runs(1)
-        .shrink_for(Duration::ZERO)
-        .keep_in(kept)
-        .try_run();
-    match result {
-        Ok(_) => answers.lock().unwrap().clone(),
-        Err(failure) => vec![failure.to_string()],
-    }
+        .eventually("the probe ends", |seen: &[()]| !seen.is_empty());
+    run_once(test, kept)?;
+    Ok(std::mem::take(&mut answers.lock().unwrap()))
+}
+
+fn run_once(test: Test, kept: &Path) -> Result<(), String> {
+    let test = test.faults("none").runs(1).shrink_for(Duration::ZERO).keep_in(kept);
+    test.try_run().map(drop).map_err(|failure| failure.to_string())
 }
 
 /// For sleeps and for timeouts that are meant to expire. Nothing has to happen within it.

@@ -172,14 +172,16 @@ pub(super) unsafe fn control(
         F_SETPIPE_SZ => return os.pipe_size(fd, Some(value.0 as u32 as usize)),
 
         // Nothing has an owner for signals, a lease or seals. A hint on the lifetime of data is accepted.
-        F_GETOWN | F_SET_RW_HINT => _ = os.flags(fd)?,
+        F_GETOWN | F_GETSIG | F_SET_RW_HINT => _ = os.flags(fd)?,
+        // SAFETY: it has room for the kind of the owner, and its number.
+        F_GETOWN_EX => os.flags(fd).and_then(|_| unsafe { value.put([0 as c_int; 2]) })?,
         F_GETLEASE => return os.flags(fd).map(|_| F_UNLCK as usize),
         F_GET_SEALS | F_ADD_SEALS | F_SETLEASE => {
             return os.flags(fd).and(Err(Error::Errno(EINVAL)));
         }
         F_SETOWN => return refused("F_SETOWN, for signals on input,"),
         F_NOTIFY => return refused("F_NOTIFY"),
-        F_GETSIG | F_SETSIG | F_GETOWN_EX | F_SETOWN_EX => return refused("for signals on input"),
+        F_SETSIG | F_SETOWN_EX => return refused("for signals on input"),
         _ => return os.flags(fd).and(Err(Error::Errno(EINVAL))),
     }
     Ok(0)

@@ -69,7 +69,7 @@ pub(super) fn place(offset: Argument, flags: c_int) -> Result<Option<u64>> {
 pub(super) fn seek(os: &dyn Os, fd: Fd, offset: Argument, whence: c_int) -> Result<u64> {
     let invalid = || os.seek(fd, SeekFrom::Current(0)).and(Err(Error::Errno(EINVAL)));
     let to = match (whence, offset.0 as i64) {
-        (SEEK_SET, offset @ 0..) => SeekFrom::Start(offset as u64),
+        (SEEK_SET, offset) => SeekFrom::Start(offset as u64),
         (SEEK_CUR, offset) => SeekFrom::Current(offset),
         (SEEK_END, offset) => SeekFrom::End(offset),
         (SEEK_DATA | SEEK_HOLE, offset) => match os.status(fd)?.length {
@@ -198,8 +198,19 @@ pub(super) unsafe fn lock_range(os: &dyn Os, fd: Fd, command: c_int, value: Argu
         SEEK_END => os.status(fd)?.length,
         _ => 0,
     };
-    let one = origin.checked_add_signed(given.l_start).ok_or(Error::Errno(EINVAL))?;
-    let other = if given.l_len == 0 { u64::MAX } else { one.saturating_add_signed(given.l_len) };
+    let invalid = || match os.flags(fd) {
+        Ok(flags) => Error::Errno(if flags & O_PATH == 0 { EINVAL } else { EBADF }),
+        Err(error) => error,
+    };
+    let one = origin.checked_add_signed(given.l_start).ok_or_else(invalid)?;
+    let other = if given.l_len == 0 {
+        u64::MAX
+    } else {
+        one.checked_add_signed(given.l_len).ok_or_else(invalid)?
+    };
+    if !matches!(given.l_type.into(), F_RDLCK | F_WRLCK | F_UNLCK) {
+        return Err(invalid());
+    }
     let wanted = RangeLock {
         kind: given.l_type.into(),
         start: one.min(other),

@@ -30,7 +30,10 @@ impl Thread {
                 number as u64
             }
             Err(Errno(error)) => {
-                if error == EPIPE && raises_sigpipe(number, arguments) {
+                if error == EPIPE
+                    && raises_sigpipe(number, arguments)
+                    && !self.has_datagrams(arguments[0].int())
+                {
                     _ = self.send(
                         self.os.process_id() as c_int,
                         Some(self.os.thread_id()),
@@ -43,6 +46,12 @@ impl Thread {
             Err(Real) => return,
         };
         self.tracee.store();
+    }
+
+    fn has_datagrams(&self, fd: Fd) -> bool {
+        self.os
+            .option(fd, [SOL_SOCKET, SO_TYPE])
+            .is_ok_and(|kind| kind != SOCK_STREAM.to_ne_bytes())
     }
 
     /// Whether a call waits on a socket with a timeout. Such a call is never restarted (signal(7)).

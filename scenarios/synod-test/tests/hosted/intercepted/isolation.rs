@@ -86,7 +86,9 @@ fn a_declined_call_returns_an_error() {
         || failing().faults("none").runs(1).nodes(1, node).always("it is missing", is_missing);
     fails(
         test(),
-        &["add .decline(\"setsockopt\") to the test, and this use of the call fails with ENOPROTOOPT"],
+        &[
+            "add .decline(\"setsockopt\") to the test, and this use of the call fails with ENOPROTOOPT",
+        ],
     );
 
     let warnings = test().decline("setsockopt").try_run().unwrap().warnings;
