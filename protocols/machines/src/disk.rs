@@ -268,6 +268,11 @@ impl Disk {
         Snapshot { image, attributes, link_targets }
     }
 
+    /// Whether no process has started on it in this run.
+    pub(crate) const fn is_new(&self) -> bool {
+        self.boots == 0 && self.next_place == 0
+    }
+
     pub(crate) const fn is_unchanged(&self) -> bool {
         !self.is_changed
     }

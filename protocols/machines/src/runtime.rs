@@ -5,7 +5,6 @@ use std::io;
 use std::time::Duration;
 
 use crate::Program;
-use crate::job::JOB;
 use crate::machine::Machine;
 use crate::system::Client;
 
@@ -92,8 +91,8 @@ pub(crate) struct Tracer {
     /// Tries whether one can be launched.
     pub(crate) check: fn(&Program) -> io::Result<()>,
     pub(crate) boot: Launch,
-    /// The same from a start that runs share.
-    pub(crate) boot_warm: Launch,
+    /// The same from one of the starts that runs share.
+    pub(crate) boot_warm: fn(&Machine, &Program, u64) -> io::Result<Box<dyn Runtime>>,
     pub(crate) kill_all: fn(),
     /// Makes the stops of programs cheap, until its result is dropped.
     pub(crate) share_traps: fn() -> Box<dyn Any>,
@@ -127,15 +126,20 @@ pub fn check(program: &Program) -> Result<(), String> {
     trace(program, |tracer| (tracer.check)(program))
 }
 
-pub(crate) fn execute(machine: &Machine, program: &Program) -> Result<Box<dyn Runtime>, String> {
+/// With a `variant`, it goes on from that start, which other runs share.
+pub(crate) fn execute(
+    machine: &Machine,
+    program: &Program,
+    variant: Option<u64>,
+) -> Result<Box<dyn Runtime>, String> {
     if machine.system().seen().fatal.is_some() {
         return Err("is not started again".to_owned());
     }
 
-    let (system, is_job) = (machine.system(), machine.lock().id == JOB);
-    let is_warm =
-        is_job && system.run().job.starts == 1 && system.job().is_some_and(|job| job.keys.snapshot);
-    trace(program, |tracer| if is_warm { tracer.boot_warm } else { tracer.boot }(machine, program))
+    trace(program, |tracer| match variant {
+        Some(variant) => (tracer.boot_warm)(machine, program, variant),
+        None => (tracer.boot)(machine, program),
+    })
 }
 
 /// Ends the programs of a search that no longer answers.

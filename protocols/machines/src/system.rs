@@ -86,6 +86,8 @@ pub struct System {
     pub known: Vec<String>,
     /// Whether the test allows pauses, and so those of single threads.
     pub has_stalls: bool,
+    /// Whether the first start of a program goes on from a copy that runs share.
+    pub(crate) shares_starts: bool,
     /// The workers of the runtime of each node, unless that has only one thread.
     pub workers: Option<usize>,
     /// The real working directory.

@@ -166,6 +166,23 @@ impl Tcp {
         self.listeners.keys().any(|other| other.overlaps(endpoint))
     }
 
+    /// Whether all listeners in the way of an endpoint have `SO_REUSEPORT` (socket(7)).
+    pub(crate) fn can_share(&self, endpoint: Endpoint) -> bool {
+        self.listeners.iter().all(|(other, it)| it.options.shares_port || !other.overlaps(endpoint))
+    }
+
+    /// Adds a listener with `SO_REUSEPORT`, and returns its endpoint.
+    pub(crate) fn share(&mut self, mut endpoint: Endpoint) -> io::Result<Endpoint> {
+        if !self.can_share(endpoint) {
+            return Err(ErrorKind::AddrInUse.into());
+        }
+        while self.listeners.contains_key(&endpoint) {
+            endpoint.share += 1;
+        }
+        self.listeners.insert(endpoint, Listener::default());
+        Ok(endpoint)
+    }
+
     /// Returns its port, which is a free one if the endpoint has 0.
     pub(crate) fn listen(&mut self, mut endpoint: Endpoint) -> io::Result<u16> {
         if endpoint.port == 0 {
@@ -183,8 +200,10 @@ impl Tcp {
 
     /// That of the listener which takes a connection.
     fn endpoint_for(&self, link: Link) -> Option<Endpoint> {
-        let mut of_port = self.listeners.range(Endpoint::with_port(link.port));
-        of_port.find(|(it, _)| it.overlaps(link.endpoint())).map(|(endpoint, _)| *endpoint)
+        let of_port = self.listeners.range(Endpoint::with_port(link.port)).map(|(it, _)| *it);
+        let best = of_port.clone().find(|it| it.overlaps(link.endpoint()))?;
+        // As in Linux, a hash of the connection chooses among those that share an endpoint.
+        of_port.filter(|it| it.scope == best.scope).min_by_key(|it| Digest::of(&(link, it.share)))
     }
 
     /// The port that another host dials with a segment, if it has a listener only on loopback.

@@ -23,7 +23,7 @@ pub(crate) const JOB: &str = "job";
 pub(crate) const INCIDENT: &str = "incident";
 
 /// The keys that such a file has at its top, and that belong to its protocol.
-pub(crate) const KEYS: [&str; 28] = [
+pub(crate) const KEYS: [&str; 29] = [
     "machine",
     "client",
     JOB,
@@ -52,6 +52,7 @@ pub(crate) const KEYS: [&str; 28] = [
     "stale_pages",
     "split_writes",
     "stalls",
+    "snapshot",
 ];
 
 /// The commands of a client that runs one for each operation.

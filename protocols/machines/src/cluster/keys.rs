@@ -116,6 +116,10 @@ pub(super) struct Keys {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) stalls: bool,
+    /// Whether runs share the first start of each program, up to its first effect; by default they do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) snapshot: Option<bool>,
     /// Working directory of the programs, relative to the scenario.
     #[schemars(extend("x-drawn" = false))]
     pub(super) folder: PathBuf,
@@ -154,6 +158,7 @@ impl Default for Keys {
             stale_pages: false,
             split_writes: true,
             stalls: false,
+            snapshot: None,
             folder: PathBuf::from("."),
             files: BTreeMap::new(),
         }

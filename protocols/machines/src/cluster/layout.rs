@@ -464,6 +464,7 @@ impl Cluster {
             self.keys.unix_time.map(|seconds| std::time::Duration::from_secs(seconds.into()));
         system.known = self.keys.search.iter().flat_map(|it| it.known.clone()).flatten().collect();
         system.has_stalls = self.keys.stalls;
+        system.shares_starts = self.keys.snapshot != Some(false);
         system.declined = self.keys.decline.iter().cloned().collect();
         system.directory = std::path::absolute(&self.keys.folder).unwrap_or_default();
         (system.must_recover, system.cluster) = (true, Some(Arc::clone(self)));

@@ -79,7 +79,7 @@ fn execute(
         disk.restore(&original.disk);
         disk.is_of_other_host = true;
     }
-    let mut process = runtime::execute(&machine, program)?;
+    let mut process = runtime::execute(&machine, program, None)?;
     let (mut now, mut passed) = (Time::ZERO, Duration::ZERO);
     let (mut packets, mut syncing) = (Vec::<Packet>::new(), Vec::new());
 

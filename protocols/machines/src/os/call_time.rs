@@ -26,6 +26,9 @@ pub(super) const LONGEST_PAUSE: Duration = Duration::from_millis(2);
 /// By default, Linux ends a wait so much later than it was asked to.
 const TIMER_SLACK: Duration = Duration::from_micros(50);
 
+/// A thread that does nothing but sleep for less than this is polling.
+const SHORT_SLEEP: Duration = Duration::from_micros(200);
+
 /// In half of the processes, one in so many writes is followed by a stall, of up to this part of the timescale.
 const STALL_ODDS: u64 = 16;
 const STALLS_IN_A_TIMESCALE: u64 = 50;
@@ -37,12 +40,30 @@ pub(super) struct Unpaid {
     calls: AtomicU64,
     clock_reads: AtomicU64,
     batches: AtomicU64,
+    /// Its system calls, and the number of the one that would continue its series of short sleeps.
+    pub(super) stops: AtomicU64,
+    next_of_series: AtomicU64,
+    short_sleeps: AtomicU64,
 }
 
 impl Thread {
     /// How long a wait takes. Tests of closures count on exact times, so only their waits for no time get the slack.
     pub(super) fn with_slack(&self, time: Duration) -> Duration {
         if time.is_zero() || self.is_of_program() { time.saturating_add(TIMER_SLACK) } else { time }
+    }
+
+    /// How long a sleep takes. Each short one in a row takes four times as long, as it may on a busy machine. Go's monitor
+    /// sleeps for 20 µs whenever a thread runs, which would otherwise be a third of all calls.
+    pub(super) fn length_of_sleep(&self, time: Duration) -> Duration {
+        let Unpaid { stops, next_of_series, short_sleeps, .. } = &self.unpaid;
+        if !self.is_of_program() || time >= SHORT_SLEEP || self.is_main() {
+            return self.with_slack(time);
+        }
+        if next_of_series.swap(stops.load(Relaxed) + 1, Relaxed) != stops.load(Relaxed) {
+            short_sleeps.store(0, Relaxed);
+        }
+        let factor = 4_u32.saturating_pow(short_sleeps.fetch_add(1, Relaxed) as u32);
+        self.with_slack(time).saturating_mul(factor).min(LONGEST_PAUSE)
     }
 
     pub(super) fn count_call(&self) {
@@ -54,7 +75,7 @@ impl Thread {
     }
 
     fn count(&self, counter: &AtomicU64, batch: u64) {
-        let Unpaid { since, calls, clock_reads, batches } = &self.unpaid;
+        let Unpaid { since, calls, clock_reads, batches, .. } = &self.unpaid;
         let now = || self.tree.scheduler.now().as_nanos() as u64;
         if since.load(Relaxed) != now() {
             since.store(now(), Relaxed);

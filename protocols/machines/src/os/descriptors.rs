@@ -71,6 +71,11 @@ impl Description {
         self.flags.load(Relaxed)
     }
 
+    /// Whether it is the standard stream with which a program has begun, and still has its flags.
+    pub(super) fn is_as_opened(&self, fd: Fd) -> bool {
+        self.inode == FIRST_INODE + fd as u64 && self.flags() & !O_ACCMODE == 0
+    }
+
     pub(super) fn is_blocking(&self) -> bool {
         self.flags() & O_NONBLOCK == 0
     }

@@ -1,5 +1,6 @@
 //! The moments at which a process can be copied for later runs, and what the simulated system must keep of one.
 
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use super::descriptors::Kind;
@@ -14,6 +15,7 @@ pub(super) struct Moment {
     pub(super) inherited: Inherited,
     /// Since its start.
     pub(super) elapsed: Duration,
+    pub(super) calls: u64,
 }
 
 impl Thread {
@@ -23,7 +25,9 @@ impl Thread {
         let kinds = Vec::from_iter(descriptors.descriptions().map(|it| &it.kind));
         let state = self.machine().lock();
 
-        matches!(kinds[..], [Kind::Null, Kind::Output(0), Kind::Output(1)])
+        matches!(kinds[..], [Kind::Null | Kind::Pipe(_), Kind::Output(0), Kind::Output(1)])
+            && descriptors.descriptions().zip(0..).all(|(it, fd)| it.is_as_opened(fd))
+            && descriptors.transient.is_empty()
             && descriptors.numbers().eq(0..3)
             && lock(&self.tree.processes).len() == 1
             && !lock(&self.process.alarms).is_any_set()
@@ -34,6 +38,11 @@ impl Thread {
 
     pub(super) fn moment(&self) -> Moment {
         let (id, inherited) = (self.process.id, self.process.inherited().clone());
-        Moment { id, inherited, elapsed: self.tree.scheduler.now() }
+        Moment {
+            id,
+            inherited,
+            elapsed: self.tree.scheduler.now(),
+            calls: self.unpaid.stops.load(Relaxed),
+        }
     }
 }

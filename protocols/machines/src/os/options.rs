@@ -203,6 +203,7 @@ impl Options {
                 .number([SOL_TCP, TCP_USER_TIMEOUT])
                 .map(|millis| Span::from_millis(millis as u64)),
             resets_on_close: self.linger() == Some(Duration::ZERO),
+            shares_port: self.number([SOL_SOCKET, SO_REUSEPORT]).is_some(),
             reuses_address: [SO_REUSEADDR, SO_REUSEPORT]
                 .iter()
                 .any(|name| self.number([SOL_SOCKET, *name]).is_some()),

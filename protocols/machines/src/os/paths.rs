@@ -116,11 +116,17 @@ impl Thread {
     /// The target of a symbolic link on the node's disk, or on the real one below that.
     pub(super) fn link_at(&self, key: &Path) -> Option<PathBuf> {
         let state = self.machine().lock();
-        if let Some(inode) = state.disk.image.get(key) {
+        if !state.disk.link_targets.is_empty()
+            && let Some(inode) = state.disk.image.get(key)
+        {
             return state.disk.link_targets.get(&inode).cloned();
         }
         drop(state);
-        if is_described(key) {
+        // Nearly all parts of a path end here.
+        let is_other = |name: &Result<RealName>| !matches!(name, Ok(RealName::Link(_)));
+        if is_described(key)
+            || lock(&self.tree.real_names).get(key.as_os_str()).is_some_and(is_other)
+        {
             return None;
         }
         if let Ok(RealName::Link(target)) = self.real_name(key)? { Some(target) } else { None }

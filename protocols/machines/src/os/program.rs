@@ -159,6 +159,7 @@ impl Programs for Thread {
         // Any loop of calls must let time pass.
         self.count_call();
         self.machine().system().work.count_call();
+        self.unpaid.stops.fetch_add(1, Relaxed);
         self.is_interrupted.store(false, Relaxed);
         self.halt_if_cancelled();
         if self.has_crashed() || self.machine().has_ended() {

@@ -1,6 +1,7 @@
 //! `signalfd`, from which a process reads the signals that it blocks.
 
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Mutex;
 use std::task::{Context, Poll, Waker};
 
@@ -67,8 +68,8 @@ impl Process {
             let Kind::Signals(file) = &description.kind else { continue };
             let mut file = lock(file);
             if file.set >> (signal.number - 1) & 1 == 1 {
-                if !file.pending.contains_key(&signal.number) {
-                    file.pending.insert(signal.number, signal);
+                if let Entry::Vacant(place) = file.pending.entry(signal.number) {
+                    place.insert(signal);
                     wake(&mut file.waiting);
                 }
                 return true;

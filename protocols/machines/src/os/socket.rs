@@ -87,8 +87,8 @@ impl Socket {
 
     fn endpoint_at(&self, address: SocketAddr) -> Endpoint {
         match Endpoint::of(address) {
-            Endpoint { port, scope: Scope::All } if self.is_for_ipv6_alone() => {
-                Endpoint { port, scope: Scope::Ipv6 }
+            all @ Endpoint { scope: Scope::All, .. } if self.is_for_ipv6_alone() => {
+                Endpoint { scope: Scope::Ipv6, ..all }
             }
             endpoint => endpoint,
         }
@@ -164,7 +164,8 @@ impl Socket {
     fn in_use(&self) -> synod_tracer::Error {
         match self.options.number([SOL_SOCKET, SO_REUSEPORT]) {
             Some(_) => Refused(
-                "but sockets that share a port through SO_REUSEPORT are not simulated".to_owned(),
+                "but sockets of UDP that share a port through SO_REUSEPORT are not simulated"
+                    .to_owned(),
             ),
             None => Errno(EADDRINUSE),
         }
@@ -181,8 +182,8 @@ impl Socket {
             return Err(Errno(EINVAL));
         }
 
-        // A port that is shared through `SO_REUSEPORT` is refused only once both sockets listen.
-        let shares_port = self.options.number([SOL_SOCKET, SO_REUSEPORT]).is_some();
+        let shares_port = self.options.of_tcp().shares_port
+            && self.machine.lock().tcp.can_share(self.endpoint_at(address));
         if self.role == Role::Undecided && !shares_port {
             self.check_free(self.endpoint_at(address))?;
         }
@@ -218,7 +219,11 @@ impl Socket {
                     return Err(Errno(EADDRINUSE));
                 }
                 self.take_port(0)?;
-                self.machine.lock().tcp.listen(self.endpoint).map_err(|_| self.in_use())?;
+                if self.options.of_tcp().shares_port {
+                    self.endpoint = self.machine.lock().tcp.share(self.endpoint)?;
+                } else {
+                    self.machine.lock().tcp.listen(self.endpoint)?;
+                }
                 self.role = Role::Listener;
                 wake(&mut self.waiting);
                 if self.is_on_loopback() {

@@ -216,9 +216,14 @@ impl Thread {
     /// The same before a call on a file. A server that forks for each client reads hundreds before its first answer, and
     /// races at its sockets anyway.
     pub(super) fn delay_at_file(&self) {
-        if self.thread_id() != self.process.id {
+        if !self.is_main() {
             self.delay();
         }
+    }
+
+    /// Whether it is the first thread of its process.
+    pub(super) fn is_main(&self) -> bool {
+        self.thread_id() == self.process.id
     }
 
     /// Lets time pass, unless the process has ended.
@@ -312,7 +317,7 @@ impl Threads for Thread {
                 Poll::Pending
             }
         };
-        match self.block_until_signal(Some(self.with_slack(time)), poll) {
+        match self.block_until_signal(Some(self.length_of_sleep(time)), poll) {
             Err(Errno(ETIMEDOUT)) => Ok(()),
             result => result,
         }

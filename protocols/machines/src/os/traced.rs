@@ -2,7 +2,6 @@
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Waker};
@@ -73,9 +72,11 @@ fn launch(program: &Program) -> io::Result<(Traced, PathBuf)> {
         )));
     }
 
-    let mut command = Command::new(path);
-    command.args(&program.arguments).env_clear().envs(&program.environment);
-    Traced::launch(command)
+    let variables = program
+        .environment
+        .iter()
+        .map(|(name, value)| [name.as_os_str(), value].join("=".as_ref()));
+    Traced::launch(&path, &program.arguments, &Vec::from_iter(variables))
 }
 
 fn check(program: &Program) -> io::Result<()> {
@@ -157,6 +158,11 @@ impl Executed {
             Err(other) => unreachable!("nothing is refused before the first call: {other:?}"),
         }
         Ok(executed)
+    }
+
+    /// Whether it has ever had, which no copy could keep.
+    pub(super) fn has_several_threads(&self) -> bool {
+        self.tree.started.load(Relaxed) > 1 && self.tree.machine.system().job().is_none()
     }
 
     /// The last copy of a process that is warming up.

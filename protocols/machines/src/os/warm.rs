@@ -1,11 +1,10 @@
-//! Makes the start of a job once for all runs of a thread. An interpreter spends seconds there on its imports.
+//! Makes the first start of a program once for many runs of a thread. An interpreter spends most of it on its imports.
 //!
 //! The program runs alone, with a seed of its own, until it first does something that a run could notice. Each run then goes on
-//! from a copy of its process, at the time at which that was made. A start after a kill is never shared, so it draws new
-//! random numbers, as a real one does.
+//! from a copy of its process, at the time at which that was made. A later start is never shared, since it finds another time
+//! and another disk, and must draw new random numbers.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,10 +27,16 @@ use crate::{Program, span};
 const LONGEST_WAIT: Duration = Duration::from_millis(10);
 const LONGEST_START: Duration = Duration::from_secs(10);
 
-/// By the digest of all that a start depends on; `None` for a program that cannot be copied.
-type Starts = BTreeMap<u64, Option<Start>>;
+/// A shorter start is not shared. That would save nothing, and runtimes draw their seeds in it.
+const FEWEST_CALLS: u64 = 200;
 
-thread_local!(static STARTS: RefCell<Starts> = const { RefCell::new(BTreeMap::new()) });
+/// Each copy is a real process, so a thread keeps only so many.
+const MOST_KEPT: usize = 64;
+
+/// With the digest of all that it depends on, and the latest first. `None` stands for a program that is not copied.
+type Starts = Vec<(u64, Option<Start>)>;
+
+thread_local!(static STARTS: RefCell<Starts> = const { RefCell::new(Vec::new()) });
 
 struct Start {
     frozen: Frozen,
@@ -39,42 +44,54 @@ struct Start {
     real_files: RealFiles,
 }
 
-/// Starts the job of a run for the first time.
-pub(super) fn boot(machine: &Machine, program: &Program) -> io::Result<Box<dyn Runtime>> {
-    let (system, uptime) = (machine.system(), machine.lock().uptime_at_start);
-    let prepared = system.prepared.get(&JOB).map(|it| it.key);
+/// Starts a program for the first time in its run. Runs with the same `variant` share that.
+pub(super) fn boot(
+    machine: &Machine,
+    program: &Program,
+    variant: u64,
+) -> io::Result<Box<dyn Runtime>> {
+    let (system, id) = (machine.system(), machine.lock().id);
+    let uptime = machine.lock().uptime_at_start;
+    let prepared = system.prepared.get(&id).map(|it| it.key);
     let inputs = (format!("{program:?}"), system.hosts_file(), &system.directory, &system.declined);
-    let key = Digest::of(&(inputs, system.date, uptime, prepared));
+    let key = Digest::of(&(inputs, id, variant, system.date, uptime, prepared));
 
-    if !STARTS.with_borrow(|all| all.contains_key(&key)) {
-        let start = warm_up(machine, program)?;
-        STARTS.with_borrow_mut(|all| all.insert(key, start));
-    }
-    let executed = STARTS.with_borrow(|all| match &all[&key] {
-        Some(Start { frozen, moment, real_files }) => {
-            system.seen().real_files.extend(real_files);
-            traced::resume(machine, program, frozen, moment)
-        }
-        None => traced::execute(machine, program, false),
-    })?;
-    Ok(Box::new(executed))
+    STARTS.with_borrow_mut(|all| {
+        let start = match all.iter().position(|(own, _)| *own == key) {
+            Some(place) => all.remove(place).1,
+            None => warm_up(machine, program, variant)?,
+        };
+        let executed = match &start {
+            Some(Start { frozen, moment, real_files }) => {
+                system.seen().real_files.extend(real_files);
+                traced::resume(machine, program, frozen, moment)
+            }
+            None => traced::execute(machine, program, false),
+        };
+        all.insert(0, (key, start));
+        all.truncate(MOST_KEPT);
+        Ok(Box::new(executed?) as Box<dyn Runtime>)
+    })
 }
 
 /// Takes the place of the kernel for a machine like that of the run.
-fn warm_up(of_run: &Machine, program: &Program) -> io::Result<Option<Start>> {
-    let cluster = of_run.system().cluster.as_ref().expect("only a file has a job");
-    let (system, uptime) = (Arc::new(cluster.system()), of_run.lock().uptime_at_start);
+fn warm_up(of_run: &Machine, program: &Program, variant: u64) -> io::Result<Option<Start>> {
+    let cluster = of_run.system().cluster.as_ref().expect("only the runs of a file share starts");
+    let (system, id) = (Arc::new(cluster.system()), of_run.lock().id);
+    let uptime = of_run.lock().uptime_at_start;
+    let is_job = system.job().is_some() && id == JOB;
+    let seed = if is_job { Digest::of(&"start") } else { Digest::of(&(id, variant)) };
 
     system.enter(|| {
-        let machine = Machine::new(Config::of_programs(), JOB, Digest::of(&"start"));
+        let machine = Machine::new(Config::of_programs(), id, seed);
         machine.lock().uptime_at_start = uptime;
-        if let Some(prepared) = of_run.system().prepared.get(&JOB) {
+        if let Some(prepared) = of_run.system().prepared.get(&id) {
             machine.lock().disk.restore(&prepared.disk);
         }
 
         let mut process = traced::execute(&machine, program, true)?;
         run_alone(&machine, &mut process, uptime);
-        let copy = process.take_copy();
+        let copy = process.take_copy().filter(|(_, moment)| is_job || moment.calls >= FEWEST_CALLS);
         machine.enter(|| drop(process));
 
         let real_files = std::mem::take(&mut system.seen().real_files);
@@ -90,6 +107,9 @@ fn run_alone(machine: &Machine, process: &mut Executed, uptime: Duration) {
         machine.lock().set_clocks(Time::ZERO + now, machine.system().dated(START + now));
         let wait = machine.enter(|| process.step(passed, Input::Event(&mut || {})));
 
+        if process.has_several_threads() {
+            return;
+        }
         let mut state = machine.lock();
         let mut has_sent = !state.outputs.is_empty();
         state.tcp.flush(|_, _| has_sent = true);

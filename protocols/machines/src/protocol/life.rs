@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use sim_core::digest::Digest;
 use sim_core::machine::Act;
 use sim_core::protocol::Context;
 use sim_core::rng::Random as _;
-use sim_core::time::Duration;
+use sim_core::time::{Duration, Time};
 
 use super::{Hosted, RUNTIMES, Timer, makes_operations, real, with_causes};
 use crate::Program;
@@ -19,10 +20,14 @@ use crate::operations::calm_interval;
 use crate::problem::Note;
 use crate::runtime::{self, Idle, Input, Runtime};
 use crate::supervisor::Cause;
-use crate::system::{Node, System};
+use crate::system::{Node, START, System};
 
 /// A process gets this part of the timescale to die of a panic that it has printed.
 const PANICS_IN_A_TIMESCALE: u64 = 20;
+
+/// Each program has so many starts that runs share, with different random numbers. One run in so many shares none.
+const SHARED_STARTS: u64 = 3;
+const COLD_RUNS: u64 = 16;
 
 impl Hosted {
     pub(super) fn start_process(&mut self, ctx: &mut Context<'_, Self>) {
@@ -58,6 +63,23 @@ impl Hosted {
         }
     }
 
+    /// Which of the starts that runs share this one is, if any. Only a first start finds the same time and disk in each run.
+    fn shared_start(&self, ctx: &Context<'_, Self>) -> Option<u64> {
+        let system = self.machine.system();
+        if let Some(job) = system.job() {
+            return (ctx.me() == JOB && job.keys.snapshot && system.run().job.starts == 1)
+                .then_some(0);
+        }
+
+        let is_first = ctx.elapsed() == Time::ZERO
+            && ctx.wall_clock() == START
+            && self.machine.lock().disk.is_new();
+        let runs_commands = self.driver.as_ref().is_some_and(Driver::has_commands);
+        let is_cold = ctx.seed() % COLD_RUNS == COLD_RUNS - 1;
+        (system.shares_starts && is_first && !runs_commands && !is_cold)
+            .then(|| Digest::of(&(ctx.seed(), ctx.me())) % SHARED_STARTS)
+    }
+
     /// Without a program, it runs a closure or a service.
     pub(super) fn start(&mut self, program: Option<&Program>, ctx: &mut Context<'_, Self>) {
         let (system, machine, id) = (System::current(), self.machine.clone(), ctx.me());
@@ -74,7 +96,7 @@ impl Hosted {
         let tick = real(ctx.config().tick.max(Duration::from_millis(1)));
         let started: Result<Box<dyn Runtime>, String> =
             match (program, system.nodes.get(id.index())) {
-                (Some(program), _) => runtime::execute(&machine, program),
+                (Some(program), _) => runtime::execute(&machine, program, self.shared_start(ctx)),
                 (None, Some(Node::Service)) => Ok(Box::new(Server::new(&machine))),
                 (None, None) if !makes_operations(id) => Ok(Box::new(Idle)),
                 (None, _) => runtime::boot(&machine, machine.life(), tick),

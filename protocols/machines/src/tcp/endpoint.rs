@@ -70,15 +70,17 @@ impl Scope {
 pub(crate) struct Endpoint {
     pub(crate) port: u16,
     pub(crate) scope: Scope,
+    /// Tells the listeners apart that share it through `SO_REUSEPORT`.
+    pub(crate) share: u16,
 }
 
 impl Endpoint {
     pub(crate) const fn any(port: u16) -> Self {
-        Self { port, scope: Scope::All }
+        Self { port, scope: Scope::All, share: 0 }
     }
 
     pub(crate) const fn one(address: Address, port: u16) -> Self {
-        Self { port, scope: Scope::One(address) }
+        Self { port, scope: Scope::One(address), share: 0 }
     }
 
     /// `address` is one of this machine.
@@ -88,12 +90,12 @@ impl Endpoint {
             IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Scope::All,
             ip => Scope::One(Address::of(ip)),
         };
-        Self { port: address.port(), scope }
+        Self { port: address.port(), scope, share: 0 }
     }
 
     /// The range of a sorted map that has all endpoints with this port.
     pub(crate) const fn with_port(port: u16) -> std::ops::RangeInclusive<Self> {
-        Self::one(Address::Own, port)..=Self::any(port)
+        Self::one(Address::Own, port)..=Self { share: u16::MAX, ..Self::any(port) }
     }
 
     pub(crate) fn overlaps(self, other: Self) -> bool {

@@ -20,6 +20,8 @@ pub(crate) struct Options {
     pub(crate) resets_on_close: bool,
     /// `SO_REUSEADDR` or `SO_REUSEPORT`.
     pub(crate) reuses_address: bool,
+    /// `SO_REUSEPORT`.
+    pub(crate) shares_port: bool,
 }
 
 #[derive(Clone, Copy)]

@@ -28,6 +28,7 @@ mod child;
 mod vdso;
 mod tracee;
 mod filter;
+mod spawn;
 mod launch;
 mod process;
 mod thread;
@@ -50,9 +51,9 @@ mod select;
 mod calls;
 mod frozen;
 
+use std::ffi::OsString;
 use std::io;
-use std::path::PathBuf;
-use std::process::Command;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use self::affinity::Pinned;
@@ -61,6 +62,7 @@ pub use self::frozen::Frozen;
 pub(crate) use self::identity::Id;
 use self::launch::Launched;
 use self::process::{Process, Tree};
+use self::spawn::Invocation;
 pub(crate) use self::thread::Thread;
 use crate::os::{Os, Result};
 
@@ -73,15 +75,33 @@ pub struct Traced {
 }
 
 impl Traced {
-    /// Executes a command, and stops it before its first instruction. Also returns the file that it runs, which for a script
+    /// Executes a file with variables of the form `NAME=value`, and stops it before its first instruction. Also returns the file that it runs, which for a script
     /// is the interpreter.
     ///
     /// # Errors
     /// If the file cannot be executed, or this machine does not let it be traced.
-    pub fn launch(command: Command) -> io::Result<(Self, PathBuf)> {
+    pub fn launch(
+        path: &Path,
+        arguments: &[OsString],
+        environment: &[OsString],
+    ) -> io::Result<(Self, PathBuf)> {
         // Each process inherits the core.
         let (pinned, tree) = (Pinned::new(), Arc::new(Tree::new()?));
-        let first = launch::launch(command, None, &tree)?;
+        let start = |words: &[OsString]| {
+            let arguments = &[words, arguments].concat();
+            launch::launch(
+                &Invocation { path: words[0].as_ref(), arguments, environment },
+                None,
+                &tree,
+            )
+        };
+        let first = match start(&[path.into()]) {
+            // As a shell does for a script without `#!`.
+            Err(error) if error.raw_os_error() == Some(libc::ENOEXEC) => {
+                start(&["/bin/sh".into(), path.into()])
+            }
+            result => result,
+        }?;
         let executable = std::fs::read_link(format!("/proc/{}/exe", first.child.id()))?;
         Ok((Self { tree, first: Some(first), _pinned: pinned }, executable))
     }

@@ -5,9 +5,7 @@
 
 use std::ffi::{OsStr, OsString};
 use std::os::unix::ffi::OsStrExt as _;
-use std::os::unix::process::CommandExt as _;
 use std::path::Path;
-use std::process::Command;
 
 use libc::*;
 
@@ -15,6 +13,7 @@ use super::launch::{self, COPY, Launched};
 use super::lock;
 use super::process::{Process, State};
 use super::signals::Signals;
+use super::spawn::Invocation;
 use super::thread::Thread;
 use super::tracee::Tracee;
 use super::vdso::SCRATCH;
@@ -44,14 +43,12 @@ impl Thread {
         }
 
         let copy = executable.copy.take();
-        let mut command =
-            Command::new(if copy.is_some() { Path::new(COPY) } else { &executable.path });
-        let mut words = executable.arguments.iter();
-        command.arg0(words.next().cloned().unwrap_or_default()).args(words);
-        command.env_clear().envs(environment.iter().filter_map(|it| variable(it)));
+        let path = if copy.is_some() { Path::new(COPY) } else { &executable.path };
+        let invocation =
+            Invocation { path, arguments: &executable.arguments, environment: &environment };
 
         let Launched { child, mut tracee, auxiliary } =
-            launch::launch(command, copy, &self.process.tree).map_err(|error| {
+            launch::launch(&invocation, copy.as_ref(), &self.process.tree).map_err(|error| {
                 let refusal = || Refused(format!("for {}, but {error}", executable.path.display()));
                 error.raw_os_error().map_or_else(refusal, Errno)
             })?;
@@ -106,11 +103,4 @@ impl Thread {
         tracee.set_mask(self.tracee.mask());
         Ok(())
     }
-}
-
-/// The name and the value of an entry of the environment.
-fn variable(entry: &OsStr) -> Option<(&OsStr, &OsStr)> {
-    let bytes = entry.as_bytes();
-    let place = bytes.iter().position(|byte| *byte == b'=')?;
-    Some((OsStr::from_bytes(&bytes[..place]), OsStr::from_bytes(&bytes[place + 1..])))
 }

@@ -70,8 +70,9 @@ impl Thread {
         let number = self.tracee.registers.orig_rax as c_long;
         let writes = O_WRONLY | O_RDWR | O_CREAT;
         let opens_to_write = number == SYS_openat && self.tracee.arguments()[2].int() & writes != 0;
+        let reads_input = number == SYS_read && self.tracee.arguments()[0].int() == STDIN_FILENO;
         if std::mem::take(&mut self.is_frozen)
-            || !(BEGINNINGS.contains(&number) || opens_to_write)
+            || !(BEGINNINGS.contains(&number) || opens_to_write || reads_input)
             || !self.os.wants_copy()
             || !self.is_alone()
             || self.shares_memory()

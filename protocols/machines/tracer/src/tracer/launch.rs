@@ -3,23 +3,19 @@
 use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::mem;
-use std::os::unix::process::CommandExt as _;
-use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use libc::*;
 
 use super::child::Child;
-use super::facts::STACK_BYTES;
 use super::filter;
 use super::process::Tree;
-use super::signals::bit;
+use super::spawn::{Invocation, spawn};
 use super::tracee::{SYSCALL, Stop, TICK, Tracee, result_of};
 use super::vdso::{CODE, PAGE, SCRATCH, VARIABLES};
-use crate::argument::registers;
+use crate::argument;
 use crate::os::Error::Errno;
 use crate::os::{Os, Result};
-use crate::{argument, real};
 
 /// The processor time after which a running thread is looked at.
 pub(super) const TICK_TIME: Duration = Duration::from_millis(4);
@@ -49,21 +45,17 @@ pub(super) struct Launched {
 }
 
 pub(super) fn launch(
-    mut command: Command,
-    copy: Option<File>,
+    invocation: &Invocation<'_>,
+    copy: Option<&File>,
     tree: &Tree,
 ) -> io::Result<Launched> {
     if !crate::turns::shares_real_thread() {
         return Err(io::Error::new(ErrorKind::Unsupported, NO_CONTEXTS));
     }
 
-    let output = copy.map_or_else(Stdio::null, Stdio::from);
-    command.stdin(tree.pages.try_clone()?).stdout(output).stderr(Stdio::null());
-    let parent = std::process::id() as pid_t;
-    // SAFETY: the closure makes only system calls.
-    unsafe { command.pre_exec(move || before_exec(parent)) };
-    let child = match command.spawn() {
-        Ok(child) => Child::new(child.id() as pid_t),
+    let null = File::options().write(true).open("/dev/null")?;
+    let child = match spawn(invocation, [&tree.pages, copy.unwrap_or(&null), &null]) {
+        Ok(child) => child,
         Err(error) if matches!(error.raw_os_error(), Some(EPERM | ENOSYS)) => {
             return Err(io::Error::new(ErrorKind::Unsupported, FORBIDDEN));
         }
@@ -89,44 +81,6 @@ pub(super) fn launch(
     first.store();
     first.set_mask(0);
     Ok(Launched { child, tracee: first, auxiliary })
-}
-
-/// Runs in the new process, which is still a copy of the test.
-fn before_exec(parent: pid_t) -> io::Result<()> {
-    let check = |result: c_int| if result == -1 { Err(io::Error::last_os_error()) } else { Ok(()) };
-    // SAFETY: the pointers are to values of the types that these calls read.
-    unsafe {
-        // This covers the time until the tracer has asked for the same. It may have died already.
-        check(prctl(PR_SET_PDEATHSIG, SIGKILL as c_ulong))?;
-        if getppid() != parent {
-            _exit(1);
-        }
-        check(setsid())?;
-
-        // A shell may have started the test with ignored signals and further descriptors.
-        let default = [SIG_DFL; 4];
-        for signal in 1..=64 {
-            real::syscall(SYS_rt_sigaction, registers(&[signal, default.as_ptr() as usize, 0, 8]));
-        }
-        // Until it is confined, only the stops of ptrace may come.
-        let blocked = !bit(SIGTRAP);
-        real::syscall(
-            SYS_rt_sigprocmask,
-            registers(&[SIG_SETMASK as usize, &raw const blocked as usize, 0, 8]),
-        );
-        real::syscall(
-            SYS_close_range,
-            registers(&[3, u32::MAX as usize, CLOSE_RANGE_CLOEXEC as usize]),
-        );
-
-        // The size of the stack decides where libraries lie. A core of one byte is not even sent to a pipe.
-        for (resource, limit) in [(RLIMIT_STACK, STACK_BYTES), (RLIMIT_CORE, 1)] {
-            setrlimit(resource, &rlimit { rlim_cur: limit, rlim_max: limit });
-        }
-        check(personality(ADDR_NO_RANDOMIZE as c_ulong))?;
-        check(prctl(PR_SET_NO_NEW_PRIVS, 1_u64, 0_u64, 0_u64, 0_u64))?;
-        check(ptrace(PTRACE_TRACEME, 0, 0_u64, 0_u64) as c_int)
-    }
 }
 
 /// Maps the shared pages, and installs the filter.

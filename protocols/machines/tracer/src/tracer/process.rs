@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io;
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, Weak};
 
 use libc::c_int;
@@ -26,6 +26,8 @@ pub(super) struct Tree {
     pub(super) pages: File,
     /// The last reading of the processor's counter.
     pub(super) cycles: AtomicU64,
+    /// The most instructions of a loop in which one of its threads has waited.
+    pub(super) longest_cycle: AtomicUsize,
     /// The latest copy of its only process.
     pub(super) copied: Mutex<Option<Copied>>,
     processes: Mutex<Vec<Weak<Process>>>,
@@ -38,6 +40,7 @@ impl Tree {
             vdso,
             pages,
             cycles: AtomicU64::new(0),
+            longest_cycle: AtomicUsize::new(0),
             copied: Mutex::default(),
             processes: Mutex::default(),
         })

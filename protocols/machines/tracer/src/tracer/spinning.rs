@@ -17,8 +17,11 @@ use super::signals::bit;
 use super::tracee::{SYSCALL, Stop, Tracee};
 use super::vdso::Vdso;
 
-/// The longest cycle that the first probe finds.
-const FIRST_STEPS: usize = 400;
+/// The longest cycle that the first probe finds. Most probes meet a computation, and each step costs as much as a call.
+const FIRST_STEPS: usize = 24;
+
+/// The same for the second.
+const SECOND_STEPS: usize = 800;
 
 /// About half a second, and two seconds.
 const TICKS_OF_A_HANG: u64 = 128;
@@ -53,12 +56,16 @@ pub(super) struct Plan {
 impl Plan {
     /// The probe that is due after so many ticks without a call. Twice as many steps follow after four times as long, so
     /// they take an ever smaller share of a computation. The first tick may come at once.
-    pub(super) fn after(ticks: u64, is_alone: bool) -> Option<Self> {
+    ///
+    /// `longest` is the longest cycle that its node has had, since a program that has spun once will do so again.
+    pub(super) fn after(ticks: u64, is_alone: bool, longest: usize) -> Option<Self> {
         let power = ticks.ilog2();
         let is_due = ticks.is_power_of_two() && power % 2 == 1;
         // A single thread has none to wait for, and spins only if it hangs for good.
         (is_due && (!is_alone || ticks >= TICKS_OF_A_HANG)).then(|| Self {
-            most_steps: FIRST_STEPS << (power / 2),
+            most_steps: (power / 2)
+                .checked_sub(1)
+                .map_or(FIRST_STEPS.max(longest), |more| SECOND_STEPS << more),
             compares_memory: ticks < TICKS_OF_A_COUNTING_LOOP || is_alone,
         })
     }

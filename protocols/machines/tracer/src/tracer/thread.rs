@@ -1,6 +1,7 @@
 //! The simulated thread that stands for one thread of a program, from its start to its end.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use libc::*;
@@ -171,6 +172,7 @@ impl Thread {
             {
                 Some(Probe::Spins(steps)) => {
                     self.loop_steps = Some(steps);
+                    self.process.tree.longest_cycle.fetch_max(steps, Relaxed);
                     return Reason::Spins;
                 }
                 Some(Probe::Stopped(stop)) => stop,
@@ -192,7 +194,11 @@ impl Thread {
                     // A probe finds a long loop only by chance. The limit ends that of a single thread in every run.
                     let is_alone = self.is_alone();
                     if !is_alone || !self.os.limits_work() {
-                        probe = Plan::after(ticks, is_alone);
+                        probe = Plan::after(
+                            ticks,
+                            is_alone,
+                            self.process.tree.longest_cycle.load(Relaxed),
+                        );
                     }
                 }
                 Stop::Signal(SIGSEGV) if let Some(instruction) = self.emulate(now) => {
