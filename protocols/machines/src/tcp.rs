@@ -83,6 +83,7 @@ pub(crate) struct Tcp {
     timers: BTreeSet<(Time, Link)>,
     /// Those within this machine that may have something to send.
     active_within: BTreeSet<Link>,
+    segments_within: VecDeque<Segment>,
     answers: Vec<Segment>,
     /// The peers that it has reset in this step, and why.
     pub(crate) reset_peers: Vec<(NodeId, &'static str)>,
@@ -104,6 +105,7 @@ impl Tcp {
             active: BTreeSet::new(),
             timers: BTreeSet::new(),
             active_within: BTreeSet::new(),
+            segments_within: VecDeque::new(),
             answers: Vec::new(),
             reset_peers: Vec::new(),
         }
@@ -276,21 +278,26 @@ impl Tcp {
     }
 
     /// Carries the segments of the connections within this machine. On Linux they arrive before the call returns that sends them.
-    /// Returns whether there were any.
-    pub(crate) fn exchange(&mut self) -> bool {
-        let (mut segments, mut has_carried) = (VecDeque::new(), false);
+    /// That wakes tasks, so it belongs within a step.
+    pub(crate) fn exchange(&mut self) {
+        self.send_within();
+        while let Some(segment) = self.segments_within.pop_front() {
+            let answer = self.answer(self.me, segment);
+            self.segments_within.extend(answer);
+            if self.segments_within.is_empty() {
+                self.send_within();
+            }
+        }
+    }
+
+    fn send_within(&mut self) {
         while let Some(link) = self.active_within.pop_first() {
             let connection = self.connections.entry(link).or_default();
             let (cookie, window) = (connection.cookie, Uncompared(connection.window()));
-            connection
-                .flush(self.now, |body| segments.push_back(Segment { link, cookie, window, body }));
-
-            while let Some(segment) = segments.pop_front() {
-                segments.extend(self.answer(self.me, segment));
-                has_carried = true;
-            }
+            connection.flush(self.now, |body| {
+                self.segments_within.push_back(Segment { link, cookie, window, body })
+            });
         }
-        has_carried
     }
 
     pub(crate) fn time_without_answer(&self) -> Duration {
@@ -391,6 +398,7 @@ impl Tcp {
         for link in &self.active {
             self.connections.get_mut(link).expect("none is ever removed").expire(self.now);
         }
+        self.exchange();
     }
 
     /// Sends what is due. Returns when it next has something to do.
@@ -398,8 +406,8 @@ impl Tcp {
         self.answers.drain(..).for_each(|segment| send(segment.link.peer, segment));
 
         self.activate_due();
-        // Those whom that wakes need a step.
-        let at_once = self.exchange().then_some(self.now);
+        self.send_within();
+        let at_once = (!self.segments_within.is_empty()).then_some(self.now);
 
         while let Some(link) = self.active.pop_first() {
             let connection = self.connections.entry(link).or_default();

@@ -1,5 +1,6 @@
 //! Files of machines: real programs under `test`, in sweeps and in comparisons.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::process::{Command, Stdio};
 use std::thread::sleep;
@@ -50,6 +51,43 @@ pub(crate) fn copy(desk: &Desk, folder: &str, names: &[&str]) {
     for name in names {
         desk.put(name, example(&format!("{folder}/{name}")));
     }
+}
+
+/// A number from the start of a program shows which runs share that.
+#[test]
+#[ignore = "needs /usr/bin/python3"]
+fn runs_share_a_few_first_starts_and_no_later_one() {
+    let file = "[[machine]]\nname = 'm'\ncommand = '/usr/bin/python3 draw.py'\n";
+    let desk = desk_with("machines-shared-starts", file);
+    desk.put(
+        "draw.py",
+        "import json, random, time\nprint('drawn', random.getrandbits(60))\ntime.sleep(99)",
+    );
+    let drawn = |words: &str| {
+        let mut all = [BTreeSet::new(), BTreeSet::new()];
+        for seed in 0..6 {
+            let trace = desk.says(&format!("trace cluster.toml kill=m at=1s for=100ms duration=2s --all --seed {seed} {words}"), 0, "drawn");
+            let numbers = trace
+                .out
+                .split("prints: drawn ")
+                .skip(1)
+                .map(|rest| rest.split_whitespace().next());
+            for (of_start, number) in all.iter_mut().zip(numbers) {
+                of_start.insert(number.unwrap().to_owned());
+            }
+        }
+        all.map(|numbers| numbers.len())
+    };
+    assert!(matches!(drawn("snapshot=true"), [2 | 3, 6]));
+    assert_eq!(drawn("snapshot=false"), [6, 6]);
+}
+
+#[test]
+#[ignore = "long: needs ZooKeeper"]
+fn the_default_search_finds_that_zookeeper_loses_writes_without_its_syncs() {
+    let desk = Desk::new("machines-zookeeper");
+    copy(&desk, "zookeeper", &["cluster.toml", "client.py"]);
+    desk.says("test cluster.toml vars.force_sync=no --max-time 4m", 10, "no_lost_write");
 }
 
 #[test]

@@ -80,6 +80,7 @@ fn pages() -> Vec<String> {
         "docs/reference/search.md",
         "docs/reference/synod-test.md",
         "docs/reference/simulated-linux.md",
+        "docs/reference/system-calls.md",
         ".github/code-map.md",
         "docs/reference/exit-codes.md",
         "docs/reference/statistics.md",

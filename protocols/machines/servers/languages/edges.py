@@ -198,6 +198,26 @@ def arguments() -> None:
     print("protocol", result(lambda: socket.socket(proto=socket.IPPROTO_UDP)))
 
 
+def shared_port() -> None:
+    first = socket.create_server((LOOPBACK, 0), reuse_port=True)
+    address = first.getsockname()
+    listeners = [first, socket.create_server(address, reuse_port=True)]
+    clients = [socket.create_connection(address) for _ in range(40)]
+    print("shared", len(clients), len(select.select(listeners, [], [], 0)[0]), result(lambda: socket.create_server(address)))
+
+
+def listed() -> None:
+    listener = socket.create_server((LOOPBACK, 0))
+    client = socket.create_connection(listener.getsockname())
+    with open("/proc/net/tcp", encoding="ascii") as file:
+        rows = {fields[9]: fields for fields in map(str.split, file)}
+    for own in (listener, client):
+        inode = os.fstat(own.fileno()).st_ino
+        _, local, _, state, *_ = rows[str(inode)]
+        is_named = os.readlink(f"/proc/self/fd/{own.fileno()}") == f"socket:[{inode}]"
+        print("listed", local == f"0100007F:{own.getsockname()[1]:04X}", state, is_named)
+
+
 with tempfile.TemporaryDirectory() as scratch:
     # A process with threads should not fork, so this comes first.
     deadlock(scratch)
@@ -209,3 +229,5 @@ streams()
 edges()
 nested()
 arguments()
+shared_port()
+listed()

@@ -456,6 +456,9 @@ impl Files for Thread {
             if open.length() != length {
                 open.resize(length)?;
             }
+            // This holds also where the length stays (ftruncate(2)).
+            let now = self.machine().lock().wall_clock;
+            self.set_attribute(open.inode, |own| own.modified = Some(now));
             Ok(())
         })?;
         self.pay_for_change();

@@ -215,7 +215,7 @@ fn ten_thousand_are_answered_as_on_linux() {
 
 #[test]
 fn a_planted_difference_is_found_and_shrunk() {
-    let reports = compare(Caller::Planted, 0..20);
+    let reports = compare(Caller::Planted, 0..80);
     assert!(!reports.is_empty());
     for report in reports {
         assert!(report.contains("O_APPEND") && report.lines().count() <= 10, "{report}");

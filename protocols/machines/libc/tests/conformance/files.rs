@@ -33,6 +33,7 @@ probes![
     file_modified_rises,
     file_mode,
     file_links,
+    real_links,
     file_under_file,
     #[ignore = "needs $ALL_PROBES"]
     file_direct_unaligned,
@@ -227,6 +228,26 @@ fn file_mode(dir: &Path) -> io::Result<impl Debug> {
     let file = open(&dir.join("file"))?;
     file.set_permissions(Permissions::from_mode(0o444))?;
     Ok(file.metadata()?.permissions())
+}
+
+/// Start scripts find their homes in this way. Each Linux has such links among its libraries and its programs.
+fn real_links(_: &Path) -> io::Result<impl Debug> {
+    let mut links = Vec::new();
+    for path in ["/bin", "/bin/sh", "/lib", "/lib64/ld-linux-x86-64.so.2"] {
+        let status = fs::symlink_metadata(path)?;
+        links.push((
+            status.is_symlink().then(|| status.len()),
+            fs::read_link(path).ok(),
+            fs::canonicalize(path)?,
+        ));
+    }
+    assert!(links.iter().any(|(length, ..)| length.is_some()));
+
+    let mut listed = 0;
+    for entry in fs::read_dir("/")? {
+        listed += usize::from(entry?.file_type()?.is_symlink());
+    }
+    Ok((links, listed))
 }
 
 fn file_links(dir: &Path) -> io::Result<impl Debug> {

@@ -126,7 +126,7 @@ fn an_end_without_a_fault_fails_with_the_output() {
 #[test]
 fn what_cannot_run_fails_by_name() {
     let device = Program::new("mknod").args(["device", "c", "1", "3"]);
-    fails(alone(device), &["n0 called `mknodat`", "which is not simulated"]);
+    fails(alone(device), &["n0 called `mknodat`", "only for a named pipe"]);
     fails(alone(Program::new("no-such-server")), &["n0 cannot run `no-such-server`", "PATH"]);
     fails(alone(Program::new("./server")), &["server does not exist"]);
     fails(alone(store()).without_interception(), &["remove `without_interception`"]);
