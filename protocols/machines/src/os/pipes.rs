@@ -236,7 +236,8 @@ impl End {
         cx: &Context<'_>,
     ) -> Poll<Result<usize>> {
         if !self.has_peer() {
-            return Poll::Ready(Err(Errno(ENOTCONN)));
+            let is_shut = self.has_datagrams() && lock(&self.naming).is_shut[1];
+            return Poll::Ready(Err(Errno(if is_shut { EPIPE } else { ENOTCONN })));
         }
         let outgoing = self.outgoing.as_ref().ok_or(Errno(EBADF))?;
         if self.has_datagrams() && self.take_error() != 0 {
@@ -256,6 +257,7 @@ impl End {
             }
             // Linux then forgets the peer, and all that has come from it.
             lock(&self.naming).has_lost_peer = true;
+            wake(&mut buffer.waiting_for_room);
             self.incoming.iter().for_each(|own| lock(own).clear());
             return Poll::Ready(Err(Errno(ECONNREFUSED)));
         }
@@ -341,11 +343,18 @@ impl Drop for End {
             Some(buffer) if self.fifo.is_some() => {
                 lock(buffer).count(self, |side| side.open -= 1);
             }
+            // Plain datagrams have no connection, so the peer learns only of the room that unread ones had taken.
+            Some(incoming) if self.socket_type == Some(SOCK_DGRAM) => {
+                let mut buffer = lock(incoming);
+                buffer.has_ended = true;
+                if !buffer.is_empty() {
+                    buffer.clear();
+                    wake(&mut buffer.waiting_for_room);
+                }
+            }
             _ => {
                 // As with TCP, the peer of a connection learns that some of its bytes were never read.
-                if let (Some(incoming), Some(outgoing)) = (&self.incoming, &self.outgoing)
-                    && self.socket_type != Some(SOCK_DGRAM)
-                {
+                if let (Some(incoming), Some(outgoing)) = (&self.incoming, &self.outgoing) {
                     let has_unread = !lock(incoming).is_empty();
                     lock(outgoing).is_reset |= has_unread;
                 }

@@ -209,6 +209,9 @@ impl Connection {
         self.waiting.clear();
         self.waiting_for_others.clear();
         (self.is_closed, self.options.keepalive) = (true, None);
+        if self.is_over() {
+            self.readable.clear();
+        }
         if self.is_connected() && !self.readable.is_empty() {
             self.reset_reason = Some("it is closed with unread bytes");
         }
@@ -317,6 +320,7 @@ impl Connection {
                     self.timers.progress();
                 }
             }
+            Body::Reset { .. } if self.is_over() => {}
             Body::Reset { after, .. } if after > self.expected => {
                 return Some(self.acknowledgement());
             }

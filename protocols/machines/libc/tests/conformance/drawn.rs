@@ -117,7 +117,7 @@ impl Comparison {
         let answers = linux.split('\t').zip(node.split('\t')).skip(1);
         let (place, (linux, node)) =
             answers.enumerate().find(|(_, (linux, node))| linux != node)?;
-        let is_stated = call::is_stated(&sequence.calls(self.caller)[place], linux, node);
+        let is_stated = call::is_stated(&sequence.calls(self.caller)[..=place], linux, node);
         (!is_stated).then(|| Difference { place, linux: linux.to_owned(), node: node.to_owned() })
     }
 

@@ -199,13 +199,24 @@ impl Call {
     }
 }
 
-/// Whether `docs/reference/simulated-linux.md` states that these answers differ. The later calls are then not compared.
-pub(super) fn is_stated(call: &Call, linux: &str, node: &str) -> bool {
+/// Whether `docs/reference/simulated-linux.md` states that these answers to the last of some calls differ. The later calls
+/// are then not compared.
+pub(super) fn is_stated(calls: &[Call], linux: &str, node: &str) -> bool {
     let is_invalid = |answer: &str| answer.starts_with("Invalid argument");
-    // A socket of TCP that has listened or connected is used again.
-    match call {
-        Call::Bind { .. } => is_invalid(node),
-        Call::Connect { .. } => is_invalid(linux) && node.starts_with("Operation now in progress"),
+    let has = |is_meant: fn(&Call) -> bool| calls.iter().any(is_meant);
+    let writable = |answer: &str| answer.matches(", 4)").count();
+    match calls.last() {
+        // A socket of TCP that has listened or connected is used again.
+        Some(Call::Bind { .. }) => is_invalid(node),
+        Some(Call::Connect { .. }) => {
+            is_invalid(linux) && node.starts_with("Operation now in progress")
+        }
+        // Linux delays the acknowledgement of the end of a stream, and that wakes a writer once more.
+        Some(Call::Wait(_)) => {
+            has(|it| matches!(it, Call::Socket(_, SOCK_STREAM)))
+                && has(|it| matches!(it, Call::ShutDown(_, SHUT_WR)))
+                && writable(linux) > writable(node)
+        }
         _ => false,
     }
 }

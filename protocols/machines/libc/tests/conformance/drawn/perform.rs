@@ -423,16 +423,7 @@ impl World {
                 None => Ok(SKIPPED.to_owned()),
             },
             Call::Receive { slot, count, flags } => bytes(recv(fds[slot], to, count, flags)),
-            Call::ShutDown(slot, how) => {
-                let answer = number(shutdown(fds[slot], how));
-                // Otherwise Linux acknowledges the end of a stream only after a time.
-                for slot in (0..SLOTS)
-                    .filter(|slot| self.option(*slot, SO_PROTOCOL).ok() == Some(IPPROTO_TCP))
-                {
-                    self.turn_on(slot, SOL_TCP, TCP_QUICKACK)?;
-                }
-                answer
-            }
+            Call::ShutDown(slot, how) => number(shutdown(fds[slot], how)),
             Call::Error(slot) => number(self.option(slot, SO_ERROR)?),
             Call::Peer(slot) => {
                 let address =
