@@ -6,6 +6,7 @@ use serde_json::json;
 
 use crate::arguments::{FmtArgs, Format};
 use crate::base::error::Error;
+use crate::base::key;
 use crate::base::terminal::Terminal;
 use crate::base::text_file;
 use crate::load::case::Case;
@@ -102,7 +103,8 @@ fn require_scenario_file(file: &str) -> Result<(), Error> {
 /// What a scenario runs and expects, as it is and under each of its profiles.
 fn meaning(recorded: &Recorded) -> Vec<Option<String>> {
     let root: toml::Table = recorded.files[0].text.parse().unwrap_or_default();
-    let profiles = root.get("profile").and_then(toml::Value::as_table).into_iter().flatten();
+    let profiles =
+        root.get(key::PROFILE.path).and_then(toml::Value::as_table).into_iter().flatten();
     let under = |profile: Option<String>| {
         let overrides = Overrides { profile, ..Overrides::default() };
         let read =

@@ -13,6 +13,7 @@ use sim_core::simulation::Entry;
 use crate::arguments::{Format, ListArgs, Listing, Topic};
 use crate::base::error::Error;
 use crate::base::glossary::requirement;
+use crate::base::key;
 use crate::base::lists::grouped;
 use crate::base::registry;
 use crate::base::sources::Sources;
@@ -374,7 +375,7 @@ fn title(text: &str) -> String {
     let mut sources = Sources::default();
     let source = sources.add("catalog", text);
     let settings = sources.parse(source).ok();
-    let title = settings.as_ref().and_then(|settings| settings.get("title"));
+    let title = settings.as_ref().and_then(|settings| settings.get(key::TITLE.path));
     title.map_or_else(String::new, |title| values::text(&values::plain(title)))
 }
 

@@ -133,7 +133,7 @@ pub(super) fn scenario(
             *name = json!(seen_from(file, name.as_str().unwrap_or_default()));
         }
     }
-    root["append"] = plain(&added);
+    root[key::APPEND.path] = plain(&added);
     // A file does not get the further seeds that a command may get. A review chooses its own.
     let has_derived = names.is_some() && first.points[0].failure_in_review().is_none();
     let derived = Some(&first.seeds).filter(|it| has_derived && **it != scenario::DEFAULT_SEEDS);

@@ -32,22 +32,22 @@ pub(crate) fn file(scenario: &Scenario, points: &[Point], seeds: &Seeds) -> Stri
         root[CURVE] = json!(true);
     }
     if let Some(known) = &scenario.known {
-        root["known"] = json!(known);
+        root[key::KNOWN.path] = json!(known);
     }
     if let Some(required) = document.at(key::REQUIRES.path) {
         root[crate::load::mechanism::KEY] = json!({ "requires": plain(required) });
     }
-    if let Some(expects_failure) = document.get("expect_failure") {
-        root["expect_failure"] = plain(expects_failure);
+    if let Some(expects_failure) = document.get(key::EXPECT_FAILURE.path) {
+        root[key::EXPECT_FAILURE.path] = plain(expects_failure);
     }
-    if let Some(expectations) = document.get("expect") {
+    if let Some(expectations) = document.get(key::EXPECT.path) {
         // A condition that no point meets would be an error in this file.
         let conditions = || scenario.expectations.iter().map(|it| it.condition.iter().cloned());
         let applies = |written: &Json| match &written["where"] {
             Json::Object(own) => conditions().any(|known| Map::from_iter(known) == *own),
             _ => true,
         };
-        root["expect"] = items(expectations).iter().map(plain).filter(applies).collect();
+        root[key::EXPECT.path] = items(expectations).iter().map(plain).filter(applies).collect();
     }
     let mut file = written(&root);
     if points.len() > 1 || !first.params.is_empty() {

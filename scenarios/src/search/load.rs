@@ -86,7 +86,7 @@ impl Base<'_> {
         document[key::LIVENESS_TIMEOUT.path] = time(patience);
         document[key::HORIZON.path] = json!(self.start_up + start + longest + patience * 2);
         document[key::LINGER.path] = time(self.point.simulation.setup().linger.min(timeout));
-        document["gst"] = json!("auto");
+        document[key::GST.path] = json!("auto");
         [start, span]
     }
 

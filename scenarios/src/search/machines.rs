@@ -125,7 +125,7 @@ impl Base<'_> {
             // Each fault is short, so no timeout has doubled for long.
             document[key::LIVENESS_TIMEOUT.path] = time(self.patience * 2);
             document[key::LINGER.path] = time(simulation.setup().linger.min(self.timeout));
-            document["gst"] = json!("auto");
+            document[key::GST.path] = json!("auto");
         }
         let needed = self.start_up + span + self.timeout * 4 + self.patience * 4;
         if !has_own_load || !(self.is_set)(key::HORIZON.path) {

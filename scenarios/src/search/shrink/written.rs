@@ -107,8 +107,8 @@ pub(super) struct Lengthened {
 pub(super) fn lengthened(case: &FailingCase, failure: &Failure) -> Option<Lengthened> {
     let mut root = case.document.clone();
     let read = |root: &Json| point::build("", point::settings(root), Vec::new()).ok();
-    let short =
-        read(&root).filter(|_| failure.verdict == Verdict::Unsafe && root["order"].is_null())?;
+    let short = read(&root)
+        .filter(|_| failure.verdict == Verdict::Unsafe && root[key::ORDER.path].is_null())?;
     let (setup, workload) = (short.simulation.setup(), short.simulation.workload());
     root[key::HORIZON.path] =
         json!(case.horizon + setup.liveness_timeout.map_or(REST, |it| REST.max(it * 2)));
@@ -254,9 +254,9 @@ fn text_of(
     {
         keys.retain(|key, value| key != "files" && *value != json!([]));
     }
-    known.into_iter().for_each(|known| root["known"] = json!(known));
+    known.into_iter().for_each(|known| root[key::KNOWN.path] = json!(known));
     let name = clean(&point.scenario);
-    root["name"] = json!(format!("{name}-shrunk"));
+    root[key::NAME.path] = json!(format!("{name}-shrunk"));
     root[key::SWEEP.path] = json!({ "seeds": seeds.to_string() });
     let missed = shrunk.limit.as_ref().zip(after.value);
     let names =
