@@ -102,6 +102,8 @@ impl Message for Packet {
 
 pub(crate) enum Output {
     Send(NodeId, Packet),
+    /// A datagram to this machine has found no socket.
+    Stray(Datagram),
     Note(Note),
     Log(Line),
     /// The oldest operation of a client has ended.

@@ -30,7 +30,6 @@ use crate::config::Config;
 use crate::disk::{Guarantee, Receipt, Rules, WRITE_BACK_INTERVAL};
 use crate::duties::RECOVERY;
 use crate::invariant::NO_PANIC;
-use crate::job::JOB;
 use crate::machine::{Machine, Output, Packet};
 use crate::moments::Sends;
 use crate::operations::Operations;
@@ -171,6 +170,7 @@ impl Hosted {
         for output in state.outputs.drain(..) {
             match output {
                 Output::Send(to, packet) => self.send(to, packet, ctx),
+                Output::Stray(datagram) => self.note_lookup(&datagram, ctx),
                 Output::Note(note) => self.indicate(note, ctx),
                 Output::Log(line) => ctx.tell(line),
                 Output::Ended(result) => self.end_operation(result, ctx),
@@ -234,9 +234,8 @@ impl Hosted {
         if !system.is_node(ctx.me()) && system.is_node(to) {
             self.operations.note_sent(to, &packet);
         }
-        if let Some(own) = system.job().filter(|_| ctx.me() == JOB) {
-            let host = job::looked_up(&packet).filter(|it| !own.keys.unreachable.contains(it));
-            system.run().job.strangers.extend(host);
+        if let Packet::Datagram(datagram) = &packet {
+            self.note_lookup(datagram, ctx);
         }
         if system.cluster.is_some() {
             system.run().contents.word(Digest::of(&packet));

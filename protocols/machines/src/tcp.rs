@@ -295,7 +295,7 @@ impl Tcp {
             let connection = self.connections.entry(link).or_default();
             let (cookie, window) = (connection.cookie, Uncompared(connection.window()));
             connection.flush(self.now, |body| {
-                self.segments_within.push_back(Segment { link, cookie, window, body })
+                self.segments_within.push_back(Segment { link, cookie, window, body });
             });
         }
     }

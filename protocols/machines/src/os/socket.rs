@@ -334,8 +334,9 @@ impl Socket {
         let mut state = self.machine.lock();
         if peer.node != me {
             state.outputs.push(Output::Send(peer.node, Packet::Datagram(datagram)));
-        } else if !state.udp.receive(datagram) {
+        } else if !state.udp.receive(datagram.clone()) {
             state.udp.refuse(self.endpoint, peer);
+            state.outputs.push(Output::Stray(datagram));
         }
         Ok(())
     }

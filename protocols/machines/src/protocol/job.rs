@@ -7,9 +7,9 @@ use sim_core::time::{Duration, Time};
 use super::{Hosted, Timer};
 use crate::duties::Duty;
 use crate::job::{JOB, Job};
-use crate::machine::Packet;
 use crate::supervisor::{Cause, Injected};
 use crate::system::System;
+use crate::udp::Datagram;
 
 /// The time until a job that an incident has killed starts again.
 const RESTART: Duration = Duration::from_secs(1);
@@ -77,6 +77,15 @@ impl Hosted {
         Duty::Finish.fulfil(JOB, ctx);
     }
 
+    /// Notes the host for which a job asks a name server.
+    pub(super) fn note_lookup(&self, datagram: &Datagram, ctx: &Context<'_, Self>) {
+        let system = self.machine.system();
+        if let Some(job) = system.job().filter(|_| ctx.me() == JOB) {
+            let host = looked_up(datagram).filter(|it| !job.keys.unreachable.contains(it));
+            system.run().job.strangers.extend(host);
+        }
+    }
+
     pub(super) fn check_deadline(ctx: &mut Context<'_, Self>) {
         let system = System::current();
         let (job, ledger) = (system.job().expect("it has set this timer"), &mut system.run().job);
@@ -88,9 +97,8 @@ impl Hosted {
     }
 }
 
-/// The host that a packet asks a name server for. All simulated ones are in `/etc/hosts`, so it is none of those.
-pub(super) fn looked_up(packet: &Packet) -> Option<String> {
-    let Packet::Datagram(datagram) = packet else { return None };
+/// The host that a datagram asks a name server for. All simulated ones are in `/etc/hosts`, so it is none of those.
+fn looked_up(datagram: &Datagram) -> Option<String> {
     let mut rest = datagram.bytes.get(DNS_HEADER..).filter(|_| datagram.port == DNS_PORT)?;
 
     let mut labels = Vec::new();
@@ -107,8 +115,7 @@ mod tests {
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 
-    use super::{DNS_HEADER, DNS_PORT, JOB, Packet, looked_up};
-    use crate::udp::Datagram;
+    use super::{DNS_HEADER, DNS_PORT, Datagram, JOB, looked_up};
 
     proptest! {
         #![proptest_config(ProptestConfig { cases: 64, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
@@ -121,7 +128,7 @@ mod tests {
             }
             for end in 0..=query.len() {
                 let datagram = Datagram { from: (JOB, 1), port: DNS_PORT, bytes: query[..end].into(), is_connected: true, addresses: crate::Uncompared(Default::default()) };
-                prop_assert_eq!(looked_up(&Packet::Datagram(datagram)), (end == query.len()).then(|| labels.join(".")));
+                prop_assert_eq!(looked_up(&datagram), (end == query.len()).then(|| labels.join(".")));
             }
         }
     }

@@ -236,7 +236,7 @@ fn real_links(_: &Path) -> io::Result<impl Debug> {
     for path in ["/bin", "/bin/sh", "/lib", "/lib64/ld-linux-x86-64.so.2"] {
         let status = fs::symlink_metadata(path)?;
         links.push((
-            status.is_symlink().then(|| status.len()),
+            status.is_symlink().then_some(status.len()),
             fs::read_link(path).ok(),
             fs::canonicalize(path)?,
         ));

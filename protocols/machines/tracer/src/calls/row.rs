@@ -38,6 +38,7 @@ pub struct Row {
     pub support: Support,
     pub(crate) of_any: Option<Handler>,
     pub(crate) of_closure: Option<Handler>,
+    #[cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "no program runs there"))]
     pub(crate) of_program: Option<OfProgram>,
 }
 

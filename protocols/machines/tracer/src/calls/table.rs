@@ -11,6 +11,7 @@
 #![allow(clippy::undocumented_unsafe_blocks, reason = "the macro has the comment")]
 
 use std::path::Path;
+#[cfg(target_arch = "x86_64")]
 use std::time::Duration;
 
 use libc::*;
