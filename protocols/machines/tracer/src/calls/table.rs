@@ -3,12 +3,11 @@
 //! A row has the typed arguments, how far the call is simulated, and its handlers: one for `any` caller, or one for a
 //! `closure` and one for a `program`. Each follows the manual page of its call in section 2.
 
-#![allow(
+#![expect(
     unused_variables,
     unused_unsafe,
     reason = "a row names its arguments for all of its handlers"
 )]
-#![allow(clippy::undocumented_unsafe_blocks, reason = "the macro has the comment")]
 
 use std::path::Path;
 #[cfg(target_arch = "x86_64")]

@@ -1,5 +1,7 @@
 //! The types of the arguments of system calls. Each refuses what Linux refuses before it looks at anything else.
 
+#![expect(unused_unsafe, reason = "only some of the types read memory")]
+
 use std::borrow::Cow;
 use std::ffi::OsStr;
 use std::time::Duration;
@@ -50,7 +52,6 @@ macro_rules! types {
         $(impl Decode for $type {
             type Value = $value;
 
-            #[allow(unused_unsafe, reason = "only some read memory")]
             unsafe fn decode($argument: Argument) -> Result<$value> {
                 // SAFETY: it has the same contract.
                 unsafe { $body }
