@@ -466,6 +466,36 @@ fn parts_exchange_no_text_and_no_json() {
     }
 }
 
+/// Only these handle all settings of a point, because they write them to a file, or list them, whatever their keys are.
+const WITH_WHOLE_SCENARIOS: [&str; 14] = [
+    "commands/explain.rs",
+    "commands/explore.rs",
+    "commands/fmt.rs",
+    "commands/save.rs",
+    "output/screen/differences.rs",
+    "runs/resolved.rs",
+    "runs/results.rs",
+    "runs/run_file.rs",
+    "search/base.rs",
+    "search/necessity.rs",
+    "search/origin.rs",
+    "search/replay.rs",
+    "search/shrink/mod.rs",
+    "search/shrink/settings.rs",
+];
+
+#[test]
+fn the_tree_of_settings_ends_at_the_point() {
+    let mut with_trees = Vec::new();
+    for (path, code) in code_of_scenarios() {
+        let is_loader = ["base/", "load/", "systems/"].iter().any(|it| path.starts_with(it));
+        if !is_loader && [".resolved()", ".document()"].iter().any(|it| code.contains(it)) {
+            with_trees.push(path);
+        }
+    }
+    assert_eq!(with_trees, WITH_WHOLE_SCENARIOS, "ask the point, or change it with `Point::vary`");
+}
+
 #[test]
 fn each_key_is_declared_once() {
     let all = code_of_scenarios();

@@ -59,6 +59,11 @@ pub(crate) fn slot<'a>(settings: &'a mut Json, path: &str) -> &'a mut Json {
     path.split('.').fold(settings, |table, name| &mut table[name])
 }
 
+/// The last part of a path, by which people know a key.
+pub(crate) fn name(path: &str) -> &str {
+    path.rsplit_once('.').map_or(path, |(_, name)| name)
+}
+
 /// A group of keys that a command honours or ignores as a whole.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Topic {
@@ -304,8 +309,10 @@ keys! {
     CLIENTS_AT = "workload.clients_at": String;
     CONDUCT = "workload.conduct": Vec<Json>;
     DEFAULT = "workload.default": String;
+    DEVIANTS = "workload.deviants": Json;
     DOWN_AT = "workload.down_at": Duration;
     DOWN_FOR = "workload.down_for": Duration;
+    GRADES = "workload.grades": Json;
     IMPARTIAL = "workload.impartial": bool;
     KEYS = "workload.keys": u64;
     KILOBYTE_COST = "workload.kilobyte_cost": Duration;

@@ -1,6 +1,5 @@
 //! `synod explain`: every setting of a scenario and where it was set, or what a word means.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde_json::{Value as Json, json};
@@ -17,11 +16,10 @@ use crate::base::sources::Sources;
 use crate::base::terminal::Terminal;
 use crate::load::catalog;
 use crate::load::grid::Axis;
-use crate::load::need::Need;
-use crate::load::point::{Point, inline, plain, text};
+use crate::load::point::{inline, plain, text};
 use crate::load::quorums;
 use crate::load::scenario;
-use crate::load::unmet::keys_with_needs;
+use crate::load::unmet;
 use crate::runs::plan::Plan;
 use crate::runs::results;
 
@@ -103,7 +101,7 @@ pub(crate) fn explain(
         let label = crate::load::label::label(first);
         terminal.line(&format!("# the first of {} points: {label}", plan.points.len()))?;
     }
-    let needs = unmet_needs(first);
+    let needs = unmet::needs(first);
     let rows: Vec<(String, String)> = settings
         .iter()
         .map(|(path, value)| {
@@ -136,19 +134,6 @@ pub(crate) fn explain(
         about(&plan, &sources).iter().try_for_each(|line| terminal.line(line))?;
     }
     Ok(0)
-}
-
-/// What those settings of a point need that have no effect in it, in words and by path.
-fn unmet_needs(point: &Point) -> BTreeMap<String, String> {
-    let (mut all, resolved) = (BTreeMap::new(), point.resolved());
-    for (section, key, schema) in keys_with_needs(point.entry) {
-        if let Some(need) = Need::of(&schema)
-            && !need.is_met(point.simulation.setup(), &resolved, section)
-        {
-            all.insert(format!("{section}.{key}"), need.to_string());
-        }
-    }
-    all
 }
 
 /// The axes, the expectations and the contract.

@@ -2,6 +2,7 @@
 
 use serde_json::{Value as Json, json};
 use sim_core::exploration::Bounds;
+use sim_core::time::Duration;
 
 use super::honoured::{self, Topic};
 use crate::arguments::{ExploreArgs, Format};
@@ -258,26 +259,23 @@ fn written(point: &Point, seed: u64, failure: &Failure, bounds: &Bounds) -> Stri
 
 /// The point without the costs and the order of links that were only assumed: they would hide orders, or add steps.
 fn timeless(point: Point) -> Point {
-    let mut root = point.resolved();
-    let plain = [
-        (key::RECEIVE.path, json!("0ms")),
-        (key::REQUEST.path, json!("0ms")),
-        (key::FIFO.path, json!(false)),
-    ];
-    for (path, value) in plain {
-        if point.derived.assumed.iter().any(|it| it.path == path) {
-            *key::slot(&mut root, path) = value;
+    let is_assumed = |path: &str| point.derived.assumed.iter().any(|it| it.path == path);
+    let mut plain = point.vary();
+    for cost in [key::RECEIVE, key::REQUEST] {
+        if is_assumed(cost.path) {
+            plain = plain.set(cost, Duration::ZERO);
         }
+    }
+    if is_assumed(key::FIFO.path) {
+        plain = plain.set(key::FIFO, false);
     }
     // Only a sync that takes time lets a crash come before it.
     let lacks_sync = has_disk(&point) && !point.has(key::SYNC);
     if lacks_sync {
-        *key::SYNC.slot(&mut root) = json!("1ms");
+        plain = plain.set(key::SYNC, Duration::from_millis(1));
     }
-    let plain = (lacks_sync || !point.derived.assumed.is_empty()).then(|| {
-        crate::load::point::build(&point.scenario, crate::load::point::settings(&root), Vec::new())
-    });
-    plain.and_then(Result::ok).unwrap_or(point)
+    let is_changed = lacks_sync || !point.derived.assumed.is_empty();
+    is_changed.then(|| plain.build()).flatten().unwrap_or(point)
 }
 
 fn has_disk(point: &Point) -> bool {

@@ -188,7 +188,7 @@ pub(super) fn byzantine_protocols() -> Vec<&'static str> {
 pub(super) fn applying(protocol: &str, path: &str) -> Option<String> {
     let scenario =
         crate::load::scenario::of_text(protocol, &format!("protocol = \"{protocol}\"")).ok()?;
-    values::at(&scenario.points.first()?.resolved(), path).map(values::inline)
+    scenario.points.first()?.at(path).as_ref().map(values::inline)
 }
 
 /// The word that asks for a topic, with blanks for its hyphens.

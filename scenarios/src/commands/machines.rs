@@ -3,18 +3,14 @@
 pub(super) mod folder;
 pub(super) mod search;
 
-use serde_json::Value as Json;
 use sim_core::progress::Probe;
 
 use self::search::{Options, Searched};
 use crate::arguments::{Format, StoredArgs};
 use crate::base::diagnostic::{clean, quoted};
 use crate::base::error::Error;
-use crate::base::key;
-use crate::base::lists::push_new;
 use crate::base::pool::pool;
 use crate::base::terminal::Terminal;
-use crate::base::values::{inline, text};
 use crate::load::permit::{self, ALLOW, has_commands};
 use crate::load::point::Point;
 use crate::load::scenario::Scenario;
@@ -28,46 +24,11 @@ pub(super) fn admit_stored(points: &[Point], args: &StoredArgs) -> Result<(), Er
     }
     let mut lines = Vec::new();
     for point in points.iter().filter(|point| has_commands(point)) {
-        let resolved = point.resolved();
-        describe(&resolved[key::PROTOCOL.path], &mut lines);
-        describe(&resolved[key::FAULT.path], &mut lines);
+        permit::describe(point, &mut lines);
     }
     let message =
         format!("these stored runs would execute commands with your rights:\n{}", lines.join("\n"));
     Err(Error::usage(message, format!("if you trust them, the same command with {ALLOW}")))
-}
-
-/// Adds a line for each setting that decides what is executed.
-fn describe(settings: &Json, lines: &mut Vec<String>) {
-    settings.as_array().into_iter().flatten().for_each(|item| describe(item, lines));
-    for (key, value) in settings.as_object().into_iter().flatten() {
-        let name_of = |item: &Json| text(item).split('=').next().unwrap_or_default().to_owned();
-        let shown = match (key.as_str(), value) {
-            ("machine" | "client" | "job" | "set", _) => {
-                describe(value, lines);
-                continue;
-            }
-            ("command" | "commands" | "prepare" | "folder", _) if !value.is_null() => inline(value),
-            ("vars", Json::Object(all)) => {
-                let shown = |(name, value): (&String, &Json)| match value.as_str() {
-                    Some(text) if records::secrets::is_secret(name, text) => name.clone(),
-                    _ => format!("{name}={}", inline(value)),
-                };
-                Vec::from_iter(all.iter().map(shown)).join(" ")
-            }
-            // Their values may be private. The `files` beside `kind` are only digests.
-            ("env" | "files", Json::Object(all)) if settings.get("kind").is_none() => {
-                Vec::from_iter(all.keys().cloned()).join(" ")
-            }
-            ("environment", Json::Array(all)) => {
-                Vec::from_iter(all.iter().map(|it| name_of(it.get("name").unwrap_or(it)))).join(" ")
-            }
-            _ => continue,
-        };
-        if !shown.is_empty() {
-            push_new(lines, clean(&format!("  {key:<8} {shown}")));
-        }
-    }
 }
 
 /// Lets this command execute the programs of these points. No other does.

@@ -4,15 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use records::secrets::{self, OF_CALLER};
+use records::secrets::{self};
 use serde::{Deserialize, Serialize};
-use serde_json::{Value as Json, json};
+use serde_json::json;
 use sim_core::digest::Digest;
 use sim_core::machine::Programs;
 
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
-use crate::load::as_written::FROM_ENV;
 use crate::load::point::Point;
 use crate::load::program::PROGRAM;
 use crate::runs::results::Folder;
@@ -144,17 +143,9 @@ pub(super) fn changed_for(point: &Point, dir: &Path) -> Option<String> {
 
 /// Why nobody can know whether stored runs of these points had today's inputs.
 pub(super) fn unknown(points: &[Point]) -> Option<String> {
-    fn has_secret(value: &Json) -> bool {
-        match value {
-            Json::Object(table) => table.contains_key(FROM_ENV) || table.values().any(has_secret),
-            Json::Array(items) => items.iter().any(has_secret),
-            Json::String(text) => text.replace(' ', "").contains(&format!("{{{{{OF_CALLER}")),
-            _ => false,
-        }
-    }
     let reason = if points.iter().any(|point| point.entry.name == PROGRAM) {
         "Synod does not see which files this program reads"
-    } else if points.iter().any(|point| has_secret(&point.resolved())) {
+    } else if points.iter().any(crate::load::permit::has_secret) {
         "the secrets of the stored runs were not stored"
     } else {
         return None;

@@ -4,12 +4,10 @@
 
 use rayon::prelude::*;
 use records::guard::counted;
-use serde_json::{Value as Json, json};
 use sim_core::outcome::Outcome;
 
-use crate::base::key;
 use crate::base::terminal::ExtraRuns;
-use crate::load::point::{Point, build, settings};
+use crate::load::point::Point;
 use crate::load::program::PROGRAM;
 use crate::runs::plan::Plan;
 
@@ -90,14 +88,4 @@ impl Budget {
         }
         kept
     }
-}
-
-/// A point with all settings as they were run, but for what `change` does to them. Its runs end after `events`.
-/// `None` if the new settings are refused.
-pub(super) fn variant(point: &Point, events: u64, change: impl FnOnce(&mut Json)) -> Option<Point> {
-    let mut document = point.resolved();
-    change(&mut document);
-    let limit = key::EVENTS.slot(&mut document);
-    *limit = json!(limit.as_u64()?.min(events));
-    build(&point.scenario, settings(&document), Vec::new()).ok()
 }

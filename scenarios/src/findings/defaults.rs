@@ -1,12 +1,11 @@
 //! The numeric settings that a scenario leaves open, each halved and doubled.
 
 use serde_json::{Value as Json, json};
-use sim_core::settings::Origin;
 use sim_core::time::{Duration, DurationRange};
 
 use crate::base::key;
 use crate::base::numbers::{short, spoken_range};
-use crate::load::point::{Point, at, text};
+use crate::load::point::{Point, Variation, text};
 
 /// Settings of every protocol, with their names in a sentence. They are tried first.
 const GENERAL: [(&str, &str); 9] = [
@@ -22,26 +21,26 @@ const GENERAL: [(&str, &str); 9] = [
 ];
 
 /// Numbers that say what is asked, or name a node: with another value it would be another question.
-const FIXED: [&str; 6] = ["nodes", "f", "first_leader", "start", "until", "requests"];
+const FIXED: [&str; 5] =
+    [key::NODES.path, key::FIRST_LEADER.path, key::START.path, key::UNTIL.path, key::REQUESTS.path];
+
+/// So does the usual name for the faults that a protocol tolerates, which a user's own may have as a key.
+const TOLERATED: &str = "f";
 
 /// The paths of the open numeric settings of a point.
 pub(super) fn open(point: &Point) -> Vec<String> {
-    let (resolved, document) = (point.resolved(), point.document());
     let mut paths: Vec<String> = GENERAL.iter().map(|(path, _)| (*path).to_owned()).collect();
-    for section in ["protocol", "workload"] {
-        for key in resolved[section].as_object().into_iter().flat_map(serde_json::Map::keys) {
-            let path = format!("{section}.{key}");
-            if !FIXED.contains(&key.as_str()) && !paths.contains(&path) {
-                paths.push(path);
-            }
+    for path in [key::PROTOCOL, key::WORKLOAD].into_iter().flat_map(|it| point.paths_in(it)) {
+        let is_fixed = FIXED.contains(&path.as_str()) || key::name(&path) == TOLERATED;
+        if !is_fixed && !paths.contains(&path) {
+            paths.push(path);
         }
     }
     // Where each client asks once, the clients are the agents.
     let asks_once = point.simulation.workload().requests.is_some();
     paths.retain(|path| {
-        let is_written = document.at(path).is_some_and(|it| it.origin != Origin(0));
-        let is_numeric = at(&resolved, path).is_some_and(|value| scaled(value, true).is_some());
-        is_numeric && !is_written && !(asks_once && path == key::CLIENTS.path)
+        let is_numeric = point.at(path).is_some_and(|value| scaled(&value, true).is_some());
+        is_numeric && !point.is_given(path) && !(asks_once && path == key::CLIENTS.path)
     });
     paths
 }
@@ -49,7 +48,7 @@ pub(super) fn open(point: &Point) -> Vec<String> {
 /// The name of a setting in a sentence.
 pub(super) fn name(path: &str) -> &str {
     let general = GENERAL.iter().find(|(known, _)| *known == path);
-    general.map_or_else(|| path.rsplit('.').next().unwrap_or(path), |(_, name)| name)
+    general.map_or_else(|| key::name(path), |(_, name)| name)
 }
 
 /// Twice or half a value; `None` if it is no positive quantity. A count of 1 may be an index or a switch.
@@ -74,15 +73,17 @@ pub(super) fn scaled(value: &Json, doubles: bool) -> Option<Json> {
     Some(json!(DurationRange { min: end(range.min)?, max: end(range.max)? }))
 }
 
-/// Sets a value in resolved settings.
-pub(super) fn set(resolved: &mut Json, path: &str, value: &Json) {
-    // A request that costs what a message costs goes on doing so.
-    if path == key::RECEIVE.path && key::REQUEST.at(resolved) == key::RECEIVE.at(resolved) {
-        *key::REQUEST.slot(resolved) = value.clone();
+/// A point with other values of its open settings.
+pub(super) fn changed<'a>(point: &'a Point, changes: &[(String, Json)]) -> Variation<'a> {
+    let mut changed = point.vary();
+    for (path, value) in changes {
+        // A request that costs what a message costs goes on doing so.
+        if path == key::RECEIVE.path && point.get(key::REQUEST) == point.get(key::RECEIVE) {
+            changed = changed.set(key::REQUEST, value);
+        }
+        changed = changed.set_at(path, value);
     }
-    if let Some((section, key)) = path.split_once('.') {
-        resolved[section][key] = value.clone();
-    }
+    changed
 }
 
 /// A value for people: `500 ms`, `100/s`, `50 %`.

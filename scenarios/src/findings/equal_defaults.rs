@@ -7,7 +7,7 @@ use reports::stats::{CensoredSample, Observation};
 use serde_json::{Value as Json, json};
 use sim_core::time::{Duration, DurationRange};
 
-use super::budget::{Budget, variant};
+use super::budget::Budget;
 use super::compared::Compared;
 use super::ranking::Win;
 use super::sensitivity::{score, value};
@@ -109,10 +109,9 @@ fn shifts_by(
     if changes.is_empty() {
         return vec![Some(0.0); metrics.len()];
     }
-    let set = |document: &mut Json| {
-        changes.iter().for_each(|(path, new)| defaults::set(document, path, new));
+    let Some(changed) = defaults::changed(point, changes).build() else {
+        return vec![None; metrics.len()];
     };
-    let Some(changed) = variant(point, u64::MAX, set) else { return vec![None; metrics.len()] };
 
     let [before, after] =
         [point, &changed].map(|point| medians(point, metrics, plan, seeds, budget));

@@ -5,15 +5,9 @@
 
 use records::guard::guarded;
 use records::outage::USUAL_LATENCY;
-use serde_json::json;
 use sim_core::outcome::Measure;
-use sim_core::providers::Providers;
-use sim_core::section::keys_of;
 
-use super::budget::variant;
-use crate::base::key;
 use crate::load::point::Point;
-use crate::team::providers;
 
 /// The events of that run: enough for some hundred requests, also where all nodes tell all others.
 const EVENTS: u64 = 20_000;
@@ -22,9 +16,7 @@ const EVENTS_OF_PAIR: u64 = 400;
 /// Whether anything but its load can keep the answers of a point away.
 pub(crate) fn has_faults(point: &Point) -> bool {
     let setup = point.simulation.setup();
-    !setup.faults.is_empty()
-        || !setup.network.loss.is_never()
-        || providers::read(&point.document()).can_refuse()
+    !setup.faults.is_empty() || !setup.network.loss.is_never() || point.providers().can_refuse()
 }
 
 /// The median latency and the longest wait without an answer, in milliseconds. `None` for real programs, whose runs are
@@ -38,13 +30,8 @@ pub(super) fn waits(point: &Point) -> Option<[f64; 2]> {
         }
 
         let nodes = u64::from(simulation.setup().nodes.min(100));
-        let without = variant(point, EVENTS + EVENTS_OF_PAIR * nodes * nodes, |document| {
-            document[key::FAULT.path] = json!([]);
-            *key::LOSS.slot(document) = json!("0%");
-            if let Some(workload) = document[key::WORKLOAD.path].as_object_mut() {
-                workload.retain(|key, _| !keys_of::<Providers>().contains(&key.as_str()));
-            }
-        })?;
+        let most = EVENTS + EVENTS_OF_PAIR * nodes * nodes;
+        let without = point.vary().without_faults().with_perfect_providers().with_most_events(most).build()?;
         let outcome = guarded(without.simulation.as_ref(), 0);
         let Measure::Value(median) = outcome.gauges.iter().find(|it| it.metric.name == USUAL_LATENCY)?.measure else {
             return None;

@@ -5,12 +5,11 @@ use records::guard::shielded;
 use serde::Serialize;
 use sim_core::outcome::{Measure, Verdict};
 
-use super::budget::{Budget, cost, variant};
+use super::budget::{Budget, cost};
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::edit::{Edit, Edits};
 use crate::base::key;
 use crate::base::terminal::SHOWN;
-use crate::base::values::at;
 use crate::load::point::{Point, plain};
 use crate::load::scenario::{self, Scenario};
 use crate::runs::plan::Plan;
@@ -84,9 +83,9 @@ pub(crate) fn find(plan: &Plan, edits: &[Edits], budget: &mut Budget) -> Vec<Ign
         if runs > 0 {
             let key = crate::load::label::key(&plan.points[pairs[0].0], argument.path());
             let setting = format!("{key}={}", clipped(&clean(argument.value()), 40));
-            let (path, twin) = (argument.path(), pairs[0].1.resolved());
+            let (path, twin) = (argument.path(), pairs[0].1);
             let is_derived =
-                path.starts_with("protocol.") && at(&twin, path).is_none_or(|it| it.is_null());
+                path.starts_with("protocol.") && twin.at::<serde::de::IgnoredAny>(path).is_none();
             ignored.push(Ignored { setting, runs, is_derived });
         }
     }
@@ -120,7 +119,7 @@ fn pairs<'a>(plan: &Plan, scenarios: &'a [Scenario]) -> Option<Vec<(usize, &'a P
                     && twin.params.iter().all(is_shared)
             };
             let twin = scenario.points.iter().find(is_twin)?;
-            if twin.resolved() != point.resolved() {
+            if !twin.runs_like(point) {
                 pairs.push((at, twin));
             }
         }
@@ -155,7 +154,9 @@ fn equal_runs(
         let point = &plan.points[*at];
         let (fingerprint, events) = *firsts[*at].get_or_insert_with(|| first(point, budget));
         // The same run has no more events, and another one may have any number.
-        let Some(short) = variant(twin, events.saturating_add(1), |_| {}) else { return 0 };
+        let Some(short) = twin.vary().with_most_events(events.saturating_add(1)).build() else {
+            return 0;
+        };
         if first(&short, budget).0 != fingerprint {
             return 0;
         }

@@ -8,7 +8,6 @@ use rayon::prelude::*;
 use records::guard::guarded;
 use reports::stats::{Compared, Interval, paired_difference};
 use serde::Serialize;
-use serde_json::json;
 use sim_core::digest::Digest;
 use sim_core::settings::Origin;
 
@@ -16,9 +15,8 @@ use super::columns::{RIGHT, UNDECIDED};
 use super::harm::has_default;
 use super::samples;
 use super::sweep::Findings;
-use crate::base::document::{entry_mut, splice, take};
 use crate::base::key;
-use crate::load::point::{Point, build, settings};
+use crate::load::point::Point;
 use crate::team::panel::{PANEL, RULE};
 
 /// Up to so many agents, all panels are counted; it is also the largest panel that is chosen.
@@ -264,24 +262,6 @@ fn choose(table: &AnswerTable, questions: &[usize]) -> Vec<Vec<usize>> {
     chosen
 }
 
-/// The point with another panel, by plurality, and without what names single nodes.
-fn with_panel(point: &Point, agents: &[String]) -> Option<Point> {
-    let mut document = point.document().into_owned();
-    take(&mut document, "fault");
-    for (section, key) in crate::team::panel::OF_SEVERAL
-        .iter()
-        .flat_map(|(it, keys)| keys.iter().map(move |key| (it, key)))
-    {
-        take(entry_mut(&mut document, section)?, key);
-    }
-    for (path, value) in
-        [(PANEL, json!(agents)), (RULE, json!("plurality")), (key::TIE.path, json!("first"))]
-    {
-        splice(&mut document, path, Origin(0), settings(&value)).ok()?;
-    }
-    build(&point.scenario, document, Vec::new()).ok()
-}
-
 /// Whether a decision is right, and its tokens and price.
 type Score = [Option<f64>; 3];
 
@@ -344,7 +324,7 @@ pub(crate) fn held_out(findings: &Findings<'_>) -> Option<HeldOut> {
         let runs = if is_plain {
             scoring.iter().map(|question| counted(table, *question, panel)).collect()
         } else {
-            simulated(&with_panel(first, &agents)?, &scoring)
+            simulated(&first.with_panel(&agents)?, &scoring)
         };
         let right: Vec<f64> = runs.iter().map(|run| run[0].unwrap_or(0.0)).collect();
         let [tokens, cost] = [1, 2].map(|at| runs.iter().map(|run| run[at]).sum());

@@ -8,7 +8,7 @@ use sim_core::meaning::{Described, steady};
 use sim_core::outcome::{Metrics, Verdict};
 
 use super::overload::is_overloaded;
-use crate::load::curve::{CURVE, RATE, Search, TimeoutChange};
+use crate::load::curve::{RATE, TimeoutChange};
 use crate::load::label::Labels;
 use crate::load::own_keys::schemas;
 use crate::load::pace::{timeouts, usual_round_trip};
@@ -171,7 +171,7 @@ pub(crate) fn curves(plan: Section<'_>, aggregates: &[Aggregate]) -> Vec<Curve> 
             (&plan.points[range.end - 1], &aggregates[range.start], &aggregates[range.end - 1]);
         let is_valid =
             aggregates[range.clone()].iter().all(|it| it.count(Verdict::Unsafe) + it.cut == 0);
-        let search = Search::of(point.document().get(CURVE));
+        let search = point.search_for_peak();
 
         // Just below its capacity, a chain has blocks that are not quite full.
         let full = search.full_batches.map(|percent| f64::from(percent) / 100.0);

@@ -6,11 +6,10 @@
 use records::aggregate::Aggregate;
 use records::outage::OUTAGE;
 use reports::stats::{CensoredSample, Observation};
-use serde_json::Value as Json;
 use sim_core::meaning::Better;
 use sim_core::outcome::{Outcome, Verdict};
 
-use super::budget::{Budget, cost, variant};
+use super::budget::{Budget, cost};
 use super::compared::{Compared, FIXED};
 use super::outage::Waits;
 use super::sweep::Findings;
@@ -18,7 +17,7 @@ use super::{columns, defaults};
 use crate::base::registry::meaning;
 use crate::base::seeds::Seeds;
 use crate::load::expect::Stat;
-use crate::load::point::{Point, at};
+use crate::load::point::Point;
 use crate::runs::plan::Plan;
 
 /// The seeds that each change gets at least, and those on which it is confirmed.
@@ -283,7 +282,7 @@ impl Experiment<'_> {
         for point in &self.points {
             // One point of a sweep may be far more costly than its mean.
             let limit = budget.room(count.saturating_mul(point.simulation.facts().event_cost));
-            let bounded = variant(point, limit, |_| {})?;
+            let bounded = point.vary().with_most_events(limit).build()?;
             let runs: Vec<_> = (0..count).map(|at| (&bounded, self.seeds.get(at))).collect();
             let runs = self.run(&runs, budget);
             for run in &runs {
@@ -300,7 +299,6 @@ impl Experiment<'_> {
     /// Each open setting halved, then doubled.
     fn trials(&self, limit: u64) -> Vec<Trial> {
         let open: Vec<Vec<String>> = self.points.iter().map(|it| defaults::open(it)).collect();
-        let resolved: Vec<Json> = self.points.iter().map(|point| point.resolved()).collect();
         let mut trials: Vec<Trial> = Vec::new();
         for path in open.iter().flatten() {
             if trials.iter().any(|trial| trial.path == *path) {
@@ -309,11 +307,12 @@ impl Experiment<'_> {
             for doubles in [false, true] {
                 let (mut points, mut words) = (Vec::new(), [Vec::new(), Vec::new()]);
                 for side in (0..open.len()).filter(|side| open[*side].contains(path)) {
-                    let Some(old) = at(&resolved[side], path) else { continue };
-                    let Some(new) = defaults::scaled(old, doubles) else { continue };
-                    let change = |document: &mut Json| defaults::set(document, path, &new);
-                    points.push(variant(self.points[side], limit, change).map(|it| (side, it)));
-                    words[0].push(defaults::spoken(old));
+                    let point = self.points[side];
+                    let Some(old) = point.at(path) else { continue };
+                    let Some(new) = defaults::scaled(&old, doubles) else { continue };
+                    let changed = defaults::changed(point, &[(path.clone(), new.clone())]);
+                    points.push(changed.with_most_events(limit).build().map(|it| (side, it)));
+                    words[0].push(defaults::spoken(&old));
                     words[1].push(defaults::spoken(&new));
                 }
                 let points: Vec<_> = points.into_iter().collect::<Option<_>>().unwrap_or_default();

@@ -7,14 +7,13 @@ use records::aggregate::Aggregate;
 use records::outage::{
     CLIENT_OUTAGE, FAILED_KINDS, FAILED_SHARE, OUTAGE, UNAVAILABLE, USUAL_LATENCY, VOTERS,
 };
-use serde_json::json;
 use sim_core::harm::{Count, Harm};
 use sim_core::meaning::steady;
 use sim_core::meaning::{Column, Described};
 use sim_core::outcome::Metrics;
 use sim_core::places::{Place, of_place, place_metrics};
 
-use super::budget::{Budget, MOST, variant};
+use super::budget::{Budget, MOST};
 use super::columns::{
     self, CUT_SHORT, Cell, FIRST_FAILOVER, LONGEST_WAIT, NO_OUTAGE, lacks_worst_failover,
 };
@@ -28,7 +27,7 @@ use crate::base::key;
 use crate::load::expect::Claim;
 use crate::load::phrase::RTO;
 use crate::load::point::Point;
-use crate::load::template::{self, Part, Template};
+use crate::load::template::{Part, Template};
 
 /// The most rows of a table.
 pub(crate) const ROWS: usize = 24;
@@ -84,7 +83,7 @@ pub(crate) fn needed(point: &Point) -> impl Iterator<Item = &'static str> + use<
     if point.measures(VOTERS[0]) && !point.simulation.setup().faults.is_empty() {
         of_service.extend([UNAVAILABLE, VOTERS[0], VOTERS[1]]);
     }
-    let of_protocol = template::of_protocol(point.entry, || point.resolved());
+    let of_protocol = point.sentences_of_protocol();
     let named: Vec<&str> =
         point.sentences.iter().chain(&of_protocol).flat_map(Template::metrics).collect();
     let measured = columns::declared(point).into_iter().filter(|column| !column.is_property);
@@ -244,7 +243,7 @@ fn baseline(
 ) -> Option<Baseline> {
     let [point] = findings.plan.points else { return None };
     let setup = point.simulation.setup();
-    let has_outage = point.document().at(crate::team::providers::DOWN).is_some();
+    let has_outage = point.has(key::PROVIDER_DOWN);
     let has_faults = !setup.faults.is_empty() || !setup.network.loss.is_never() || has_outage;
     // The table of a vote with a truth has the best agent alone as its baseline.
     if !has_faults || columns::has_truth(point) || setup.order.is_some() {
@@ -255,12 +254,8 @@ fn baseline(
     if wanted < FEW_SEEDS {
         return None;
     }
-    let plain = variant(point, u64::MAX, |document| {
-        (document[key::FAULT.path], *key::LOSS.slot(document)) = (json!([]), json!("0%"));
-        if let Some(workload) = document[key::WORKLOAD.path].as_object_mut() {
-            workload.retain(|key, _| !["provider_down", "misleading"].contains(&key.as_str()));
-        }
-    })?;
+    let plain =
+        point.vary().without_faults().unset(key::PROVIDER_DOWN).unset(key::MISLEADING).build()?;
     // Without the faults, a run may have many more events.
     let run = |point: &Point, seeds: u64, mut budget: Budget| {
         let setup = point.simulation.setup();

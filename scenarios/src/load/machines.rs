@@ -211,7 +211,8 @@ fn await_job(root: &mut Settings, config: &Json, longest: Duration) {
 
 /// What a document lets go wrong at the provider of its job beside its incidents, in words.
 #[cfg(feature = "command-line")]
-pub(crate) fn faults_of_job(document: &Json) -> Vec<String> {
+pub(crate) fn faults_of_job(point: &super::point::Point) -> Vec<String> {
+    let document = point.resolved();
     let (protocol, mut all) = (&document["protocol"], Vec::new());
     for (key, value) in protocol["providers"].as_object().into_iter().flatten() {
         all.push(clean(&format!("{key}={}", crate::base::values::text(value))));

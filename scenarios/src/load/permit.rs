@@ -3,9 +3,14 @@
 use records::secrets;
 use serde_json::{Value as Json, json};
 
+use super::as_written::FROM_ENV;
 use super::machines::JOB;
 use super::point::Point;
 use super::program::has_folder;
+use crate::base::diagnostic::clean;
+use crate::base::key;
+use crate::base::lists::push_new;
+use crate::base::values::{inline, text};
 
 /// The flag with which a command executes the commands of stored runs.
 pub(crate) const ALLOW: &str = "--allow-commands";
@@ -64,4 +69,59 @@ pub(crate) fn without_surroundings(text: &str) -> String {
         }
     }
     super::scenario::written(&root)
+}
+
+/// Adds a line for each setting that decides what is executed.
+pub(crate) fn describe(point: &Point, lines: &mut Vec<String>) {
+    let resolved = point.resolved();
+    describe_part(key::PROTOCOL.at(&resolved), lines);
+    describe_part(key::FAULT.at(&resolved), lines);
+}
+
+fn describe_part(settings: &Json, lines: &mut Vec<String>) {
+    settings.as_array().into_iter().flatten().for_each(|item| describe_part(item, lines));
+    for (key, value) in settings.as_object().into_iter().flatten() {
+        let name_of = |item: &Json| text(item).split('=').next().unwrap_or_default().to_owned();
+        let shown = match (key.as_str(), value) {
+            ("machine" | "client" | "job" | "set", _) => {
+                describe_part(value, lines);
+                continue;
+            }
+            ("command" | "commands" | "prepare" | "folder", _) if !value.is_null() => inline(value),
+            ("vars", Json::Object(all)) => {
+                let shown = |(name, value): (&String, &Json)| match value.as_str() {
+                    Some(text) if secrets::is_secret(name, text) => name.clone(),
+                    _ => format!("{name}={}", inline(value)),
+                };
+                Vec::from_iter(all.iter().map(shown)).join(" ")
+            }
+            // Their values may be private. The `files` beside `kind` are only digests.
+            ("env" | "files", Json::Object(all)) if settings.get("kind").is_none() => {
+                Vec::from_iter(all.keys().cloned()).join(" ")
+            }
+            ("environment", Json::Array(all)) => {
+                Vec::from_iter(all.iter().map(|it| name_of(it.get("name").unwrap_or(it)))).join(" ")
+            }
+            _ => continue,
+        };
+        if !shown.is_empty() {
+            push_new(lines, clean(&format!("  {key:<8} {shown}")));
+        }
+    }
+}
+
+/// Whether its programs get a secret, which is not stored with its runs.
+pub(crate) fn has_secret(point: &Point) -> bool {
+    names_secret(&point.resolved())
+}
+
+fn names_secret(value: &Json) -> bool {
+    match value {
+        Json::Object(table) => table.contains_key(FROM_ENV) || table.values().any(names_secret),
+        Json::Array(items) => items.iter().any(names_secret),
+        Json::String(text) => {
+            text.replace(' ', "").contains(&format!("{{{{{}", secrets::OF_CALLER))
+        }
+        _ => false,
+    }
 }

@@ -2,7 +2,9 @@
 //!
 //! Sections are read one by one, so that a mistake in `[network]` does not hide one in `[[fault]]`.
 
+mod questions;
 mod resolved;
+mod variation;
 
 use std::borrow::Cow;
 use std::ops::Deref;
@@ -20,9 +22,10 @@ use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
 
 use self::resolved::resolve;
+pub(crate) use self::variation::Variation;
 use crate::base::diagnostic::{Diagnostic, clean};
 use crate::base::document::{splice, take_at};
-use crate::base::key::{self, Key};
+use crate::base::key;
 use crate::base::registry;
 use crate::base::values::section;
 pub(crate) use crate::base::values::{argument, read, text};
@@ -292,11 +295,6 @@ impl Point {
     /// The whole document, with the places of its values.
     pub fn document(&self) -> Cow<'_, Settings> {
         self.document.document.read()
-    }
-
-    /// Whether its document has a key.
-    pub(crate) fn has<T>(&self, key: Key<T>) -> bool {
-        self.document().at(key.path).is_some()
     }
 
     /// The swept settings as people write them: `network.loss=1% protocol.nodes=5`.

@@ -1,5 +1,7 @@
 //! The warning for a key that is written, although its need is not met.
 
+use std::collections::BTreeMap;
+
 use records::guard::shielded;
 use serde_json::{Value as Json, json};
 use sim_core::fault::Fault;
@@ -18,7 +20,7 @@ use crate::load::schema;
 use crate::team::is_open;
 
 /// The schemas of those keys of a protocol and its workload that have a need, each with its section.
-pub(crate) fn keys_with_needs(entry: &Entry) -> Vec<(&'static str, String, Json)> {
+fn keys_with_needs(entry: &Entry) -> Vec<(&'static str, String, Json)> {
     let ([protocol, mut workload], _) = schema::own_keys(entry);
     for (key, need) in PACE_NEEDS {
         workload.insert(key.to_owned(), json!({ NEEDS: need }));
@@ -117,4 +119,17 @@ fn default(point: &Point, section: &str, key: &str) -> Json {
         _ => vec![json!(plain.workload()), json!(plain.load())],
     };
     tables.iter().find_map(|table| table.get(key)).cloned().unwrap_or_default()
+}
+
+/// What those settings of a point need that have no effect in it, in words and by path.
+pub(crate) fn needs(point: &Point) -> BTreeMap<String, String> {
+    let (mut all, resolved) = (BTreeMap::new(), point.resolved());
+    for (section, key, schema) in keys_with_needs(point.entry) {
+        if let Some(need) = Need::of(&schema)
+            && !need.is_met(point.simulation.setup(), &resolved, section)
+        {
+            all.insert(format!("{section}.{key}"), need.to_string());
+        }
+    }
+    all
 }

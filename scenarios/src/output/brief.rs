@@ -16,7 +16,6 @@ use super::deployment;
 use super::screen::{Block, Screen};
 use crate::base::diagnostic::clean;
 use crate::base::error::Error;
-use crate::base::values::{plain, text};
 use crate::load::point::Point;
 
 /// The file in the folder of a sweep. Only `synod report` reads it.
@@ -93,11 +92,11 @@ pub(crate) fn spelled(text: &str) -> String {
 /// Lists what a server's files say, unless the scenario extends none.
 pub(crate) fn own_settings(points: &[Point], page: &mut Writer) {
     let Some(point) = points.first() else { return };
-    let (document, file) = (point.document(), &point.derived.server_file);
+    let file = &point.derived.server_file;
     let mut all = Vec::new();
-    for (path, value) in crate::load::flags::written(&document) {
+    for (path, value) in point.flags() {
         let name = path.split_once('.').map_or(path.as_str(), |(_, name)| name);
-        all.push(clean(&format!("{name} = {}", text(&plain(value)))));
+        all.push(clean(&format!("{name} = {value}")));
     }
     let counts = [("copies", file.copies), ("machines", file.machines), ("voters", file.voters)];
     all.extend(counts.into_iter().filter_map(|(name, count)| Some(format!("{name} = {}", count?))));

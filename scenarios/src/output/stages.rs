@@ -6,15 +6,14 @@ use crate::base::diagnostic::{clean, clipped};
 use crate::base::numbers::amount;
 use crate::findings::samples;
 use crate::findings::sweep::Findings;
-use crate::load::point::{Point, settings};
-use crate::team::pipeline::{JOB, plan};
+use crate::load::point::Point;
+use crate::team::pipeline::JOB;
 
 /// The most configurations that get a table.
 const MOST: usize = 4;
 
 pub(super) fn stages(point: &Point) -> Vec<Stage> {
-    let plan = (point.entry.problem == JOB).then(|| plan(&settings(&point.resolved()))).flatten();
-    plan.map(|it| it.stages()).unwrap_or_default()
+    point.pipeline().map(|it| it.stages()).unwrap_or_default()
 }
 
 /// The table of each configuration that is a pipeline. Its first cell says which.

@@ -10,7 +10,7 @@ use rayon::prelude::*;
 use records::aggregate::{Aggregate, Capacity, Requests};
 use records::guard::guarded;
 use reports::stats::{CensoredSample, Observation};
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 use sim_core::meaning::steady;
 use sim_core::outcome::{Metrics, Outcome};
 
@@ -20,7 +20,7 @@ use crate::base::pool::pool;
 use crate::base::seeds::Seeds;
 use crate::load::curve::{RATE, rounded};
 use crate::load::identity::identity;
-use crate::load::point::{Point, build, settings};
+use crate::load::point::Point;
 use crate::runs::plan::Plan;
 use crate::runs::results::{Folder, bytes};
 
@@ -223,13 +223,11 @@ pub(super) fn seeds(all: &Seeds) -> Vec<u64> {
 
 /// A point with another rate, and with further changes.
 pub(super) fn at_rate(point: &Point, rate: f64, changes: &[(&str, Json)]) -> Result<Point, Error> {
-    let mut document = point.resolved();
-    *key::RATE.slot(&mut document) = json!(format!("{rate}/s"));
+    let mut changed = point.vary().set(key::RATE, format!("{rate}/s"));
     for (path, value) in changes {
-        *path.split('.').fold(&mut document, |table, key| &mut table[key]) = value.clone();
+        changed = changed.set_at(path, value);
     }
-    build(&point.scenario, settings(&document), Vec::new())
-        .map_err(|_| Error::Internal(format!("no point with a rate of {rate}/s")))
+    changed.build().ok_or_else(|| Error::Internal(format!("no point with a rate of {rate}/s")))
 }
 
 /// The file in the folder of a sweep, so that a search is not made twice.

@@ -7,7 +7,7 @@ use serde_json::json;
 
 use crate::base::key;
 use crate::base::stopwatch::Stopwatch;
-use crate::load::point::{Point, build, settings};
+use crate::load::point::Point;
 
 /// The smallest cluster that is tried; each further one is twice as large.
 pub(super) const FIRST_NODES: u32 = 16;
@@ -70,17 +70,13 @@ fn extrapolated([half, last]: [f64; 2], measured: u32, nodes: u32) -> f64 {
 
 /// The same scenario with fewer nodes, and without faults, which may name the others.
 pub(super) fn smaller(point: &Point, nodes: u32, most_events: u64) -> Option<Point> {
-    let mut root = point.resolved();
+    let mut smaller = point.vary();
     for key in [key::CLIENTS, key::REQUESTS] {
-        if key.of(&root) == key::NODES.of(&root) {
-            *key.slot(&mut root) = json!(nodes);
+        if point.at(key.path) == point.get(key::NODES) {
+            smaller = smaller.set(key, nodes);
         }
     }
-    *key::NODES.slot(&mut root) = json!(nodes);
-    *key::FAULT.slot(&mut root) = json!([]);
-    let events = key::EVENTS.of(&root).unwrap_or(most_events);
-    *key::EVENTS.slot(&mut root) = json!(events.min(most_events));
-    build(&point.scenario, settings(&root), Vec::new()).ok()
+    smaller.set(key::NODES, nodes).set(key::FAULT, json!([])).with_most_events(most_events).build()
 }
 
 #[cfg(test)]

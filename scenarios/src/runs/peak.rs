@@ -346,11 +346,11 @@ impl Trials<'_> {
             (key::WARM_UP.path, json!("0s")),
             (key::UNTIL.path, json!(until)),
             // What becomes of a backlog does not matter here.
-            ("horizon", json!(until)),
-            ("gst", json!("never")),
-            ("linger", json!("0s")),
+            (key::HORIZON.path, json!(until)),
+            (key::GST.path, json!("never")),
+            (key::LINGER.path, json!("0s")),
             // The reads that end a run would wait behind it for so long.
-            ("liveness_timeout", json!("1ms")),
+            (key::LIVENESS_TIMEOUT.path, json!("1ms")),
         ]);
         let point = at_rate(self.point, rate, &changes)?;
 

@@ -250,31 +250,30 @@ impl<'a> Swarm<'a> {
         }
         let setup = case.point.simulation.setup();
         let patience = setup.liveness_timeout.unwrap_or(self.bases[case.base].patience) * longer;
-        let mut document = case.point.resolved();
-        document[key::LIMITS.path] = self.base(case)[key::LIMITS.path].clone();
-        document[key::LIVENESS_TIMEOUT.path] = json!(patience);
-        document[key::HORIZON.path] = json!(setup.horizon + patience * 2);
+        let mut patient = case
+            .point
+            .vary()
+            .set(key::LIMITS, key::LIMITS.at(self.base(case)))
+            .set(key::LIVENESS_TIMEOUT, patience)
+            .set(key::HORIZON, setup.horizon + patience * 2);
         // Requests end when they did.
-        if key::UNTIL.at(&document).is_null() && !key::RATE.at(&document).is_null() {
-            *key::UNTIL.slot(&mut document) = json!(setup.horizon);
+        let load = case.point.simulation.workload();
+        if load.until.is_none() && load.rate.is_some() {
+            patient = patient.set(key::UNTIL, setup.horizon);
         }
-        point::build(&self.scenario.name, point::settings(&document), Vec::new()).is_ok_and(
-            |point| {
-                matches!(
-                    judged(guarded(point.simulation.as_ref(), case.seed), self.unguaranteed(case))
-                        .verdict,
-                    Verdict::Pass | Verdict::Inconclusive
-                )
-            },
-        )
+        patient.build().is_some_and(|point| {
+            matches!(
+                judged(guarded(point.simulation.as_ref(), case.seed), self.unguaranteed(case))
+                    .verdict,
+                Verdict::Pass | Verdict::Inconclusive
+            )
+        })
     }
 
     /// The case without the limit of the search on its events.
     pub(super) fn without_limit(&self, case: &DrawnCase) -> DrawnCase {
-        let mut document = case.point.resolved();
-        document[key::LIMITS.path] = self.base(case)[key::LIMITS.path].clone();
-        let point = point::build(&self.scenario.name, point::settings(&document), Vec::new());
-        let point = point.unwrap_or_else(|_| unreachable!("it was valid with a lower limit"));
+        let point = case.point.vary().set(key::LIMITS, key::LIMITS.at(self.base(case))).build();
+        let point = point.expect("it was valid with a lower limit");
         DrawnCase { point, drawn: case.drawn.clone(), series: case.series.clone(), ..*case }
     }
 }

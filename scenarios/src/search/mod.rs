@@ -56,8 +56,7 @@ pub use self::report::undecided;
 pub(crate) use self::tally::{Budget, Tally};
 pub(crate) use self::watch::{Display, Watch};
 use crate::base::edit::Edits;
-use crate::base::key;
-use crate::load::point::{self, Point};
+use crate::load::point::Point;
 use crate::load::scenario::Scenario;
 
 /// What is searched, and for how long.
@@ -193,11 +192,5 @@ impl<'a> Search<'a> {
 
 /// The point without one entry of its schedule of faults.
 pub(crate) fn without_fault(point: &Point, place: usize) -> Option<Point> {
-    let mut document = point.resolved();
-    let serde_json::Value::Array(faults) = &mut document[key::FAULT.path] else { return None };
-    if faults.len() != point.simulation.setup().faults.len() {
-        return None;
-    }
-    faults.remove(place);
-    point::build("", point::settings(&document), Vec::new()).ok()
+    point.vary().without_fault(place).build()
 }

@@ -240,7 +240,7 @@ fn can_reach(point: &Point, mark: &str) -> bool {
     let needs = &registry::declared(point.entry, "x-marks-need")[mark];
     let has_fault =
         |kind| point.simulation.setup().faults.iter().any(|spec| spec.fault.kind().name() == kind);
-    let has_setting = |key| point.document().at(&format!("protocol.{key}")).is_some();
+    let has_setting = |key| point.has_at(&format!("protocol.{key}"));
     let has_value = |(key, values): (&String, &serde_json::Value)| {
         let own = point.at(&format!("protocol.{key}")).unwrap_or_default();
         values.as_array().is_some_and(|values| values.contains(&own))

@@ -151,7 +151,7 @@ impl Counterexample {
     fn new(point: Point, outcome: Outcome, origin: String, file: Result<PathBuf, String>) -> Self {
         let setup = point.simulation.setup();
         Self {
-            faults: shrink::in_words(&point.resolved(), setup.nodes, &setup.faults),
+            faults: shrink::in_words(point.has_job(), setup.nodes, &setup.faults),
             point,
             outcome,
             origin,

@@ -106,7 +106,7 @@ impl Reading<'_> {
         edits.set.extend(spared_messages);
         edits.set.extend(adaptation.setting.filter(|_| !adaptation.is_typed));
         if let Some((example, mechanism)) = example.filter(|_| self.is_judged() && !is_adapted)
-            && example.points[0].document().get(key::EXPECT.path).is_some()
+            && example.points[0].has(key::EXPECT)
             && self.arguments.words.iter().any(|word| use_case::changes(&example, word))
         {
             inherited.notes.push(format!("the example's expectations apply; {mechanism} has none"));
@@ -217,8 +217,8 @@ impl Reading<'_> {
         };
 
         let first = scenario.and_then(|scenario| scenario.points.first());
-        let has_strategy = self.references.len() == 1
-            && first.is_some_and(|point| point.document().at(STRATEGY).is_some());
+        let has_strategy =
+            self.references.len() == 1 && first.is_some_and(|point| point.has(key::STRATEGY));
         if !has_strategy {
             self.arguments.arm(first, &relays);
             return None;
@@ -251,17 +251,16 @@ impl Reading<'_> {
             return;
         }
 
-        let mut documents = Vec::new();
+        let mut scenarios = Vec::new();
         for reference in &self.references {
-            let scenario = self.baselines.get(reference);
-            match scenario.as_ref().and_then(|scenario| scenario.points.first()) {
-                Some(first) if first.entry.problem == "decision" => {
-                    documents.push(first.document().into_owned());
+            match self.baselines.get(reference) {
+                Some(it) if it.points.first().is_some_and(|it| it.entry.problem == "decision") => {
+                    scenarios.push(it)
                 }
                 _ => return,
             }
         }
-        let is_written = |path: &str| documents.iter().any(|document| document.at(path).is_some());
+        let is_written = |path: &str| scenarios.iter().any(|it| it.points[0].has_at(path));
         let is_said = |key: &str| {
             let path = format!("workload.{key}");
             is_written(&path) || paths.iter().any(|typed| typed.starts_with(&path))

@@ -18,7 +18,7 @@ use crate::base::pool::pool;
 use crate::base::seeds::Seeds;
 use crate::base::status::Status;
 use crate::findings::loss::FAILOVER;
-use crate::load::open::{RUNS_FOR_RARE_PATHS, limits_on_harm};
+use crate::load::open::RUNS_FOR_RARE_PATHS;
 
 /// The coverage marks of an election without a winner, among servers and among Sentinels.
 pub(crate) const SPLIT_VOTES: [&str; 2] = [CoverageMark::SPLIT_VOTE.name, "sentinels_split"];
@@ -32,7 +32,7 @@ const RUNS_WITHOUT_LIMIT: u64 = 40;
 impl Study {
     /// The independent runs that a group gets at most.
     pub(crate) fn runs_of_group(&self) -> u64 {
-        let has_limit = !limits_on_harm(&self.plan.points[0].document()).is_empty();
+        let has_limit = self.plan.points[0].limits_harm();
         if has_limit { RUNS_FOR_RARE_PATHS } else { RUNS_WITHOUT_LIMIT }
     }
 

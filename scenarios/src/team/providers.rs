@@ -230,3 +230,8 @@ fn refuse_other_loads(providers: &Providers, case: &mut TeamDraft<'_>) {
         case.refuse(key::CALL_BACKOFF.path, "`call_backoff` is too short", &label);
     }
 }
+
+/// The keys of `[workload]` that describe the providers.
+pub(crate) fn keys() -> &'static [&'static str] {
+    keys_of::<Providers>()
+}

@@ -29,9 +29,8 @@ pub(crate) fn trace_command(
 ) -> String {
     let mut words = vec![format!("{} trace", registry::program()), quoted(&scenario.reference)];
     words.push(format!("--seed {seed}"));
-    let document = point.document();
     let has_protocols = scenario.axes.iter().any(|axis| axis.path == "protocol");
-    if has_protocols || point.is_listed() || document.at(ONLY).is_some() {
+    if has_protocols || point.is_listed() || point.has_at(ONLY) {
         words.push(format!("--only {}", quoted(&identity(point))));
     }
     words.extend(edits.profile.iter().map(|profile| format!("--profile {}", quoted(profile))));
@@ -42,13 +41,13 @@ pub(crate) fn trace_command(
     words.extend(kept.map(|set| format!("--set {}", quoted(&set.to_string()))));
     // Without a peak, a curve is the one load that follows, with the settings of all its loads.
     if is_of_curve && !point.is_listed() {
-        let Search { lasts, stretch, .. } = Search::of(document.get(CURVE));
+        let Search { lasts, stretch, .. } = point.search_for_peak();
         let length = inline(&serde_json::json!(Search { lasts, stretch, ..Search::default() }));
         words.push(format!("--set {}", quoted(&format!("{CURVE}={length}"))));
     }
     // Alone, the point would have times of its own.
-    if let Some(timing) = document.get(Timing::KEY) {
-        let timing = inline(&plain(timing));
+    if let Some(timing) = point.written(Timing::KEY) {
+        let timing = inline(&timing);
         words.push(format!("--set {}", quoted(&format!("{}={timing}", Timing::KEY))));
     }
     // The other protocols may refuse the settings that follow.

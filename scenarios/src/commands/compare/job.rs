@@ -251,7 +251,11 @@ fn refuse_other_requests(job: TeamJob, args: &CompareArgs, written: &Written) ->
     let times = ["horizon", key::UNTIL.path, key::STEP.path];
     let is_shared = |key: &&str| {
         *key == "nodes"
-            || job == TeamJob::Decision && (*key == "deadline" || OF_COUNTING.contains(key))
+            || job == TeamJob::Decision
+                && OF_COUNTING
+                    .iter()
+                    .chain([&key::DEADLINE.path])
+                    .any(|path| key::name(path) == *key)
     };
     let requests = [
         (

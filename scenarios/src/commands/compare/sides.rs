@@ -27,7 +27,7 @@ use crate::load::curve::SHARES;
 use crate::load::expect::Stat;
 use crate::load::grid::{PROTOCOL_AXES, SIDES, TOLERATES};
 use crate::load::identity::{identity, is_called};
-use crate::load::point::{Point, argument, plain, text};
+use crate::load::point::{Point, argument, plain};
 use crate::load::question::{Asked, expected, usual};
 use crate::load::scenario::{Scenario, selection};
 use crate::runs::plan::Plan;
@@ -394,7 +394,7 @@ fn load(
         honoured::COMPARE.note_others(&scenario, terminal);
         let chosen = configurations(&scenario);
 
-        let written = scenario.points[0].document().at(SIDES).map(|it| text(&plain(it)));
+        let written = scenario.points[0].written::<String>(SIDES);
         if let Some(by) = axis_of_sides(args).or(written.as_deref().filter(|_| args.by.is_none())) {
             let is_axis = |path: &String| scenario.axes.iter().any(|axis| axis.path == *path);
             let by = &paths(by).into_iter().find(is_axis).unwrap_or_else(|| by.to_owned());

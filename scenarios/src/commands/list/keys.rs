@@ -6,6 +6,7 @@ use sim_core::simulation::Entry;
 
 use crate::base::registry;
 use crate::load::need::Need;
+use crate::load::point::Point;
 use crate::load::schema;
 
 /// One key of `[protocol]` or `[workload]`.
@@ -43,9 +44,10 @@ impl Key {
         })
     }
 
-    /// As a word with its value among these settings, and the first clause of its meaning.
-    pub(super) fn brief(&self, settings: &Json) -> [String; 2] {
-        let value = settings.get(&self.name).or(self.default.as_ref());
+    /// As a word with its value in a section of this point, and the first clause of its meaning.
+    pub(super) fn brief(&self, point: Option<&Point>, section: &str) -> [String; 2] {
+        let own: Option<Json> = point.and_then(|it| it.at(&format!("{section}.{}", self.name)));
+        let value = own.as_ref().or(self.default.as_ref());
         let word = match value.filter(|it| !it.is_null() && !it.is_array() && !it.is_object()) {
             Some(value) => format!("{}={}", self.name, crate::load::point::text(value)),
             None => self.name.clone(),

@@ -81,11 +81,9 @@ pub(super) fn explained(entry: &Entry, is_verbose: bool) -> Vec<String> {
     if !entry.presets.is_empty() {
         add("like", &entry.presets.iter().map(|it| it.name).collect::<Vec<_>>().join(", "), 12);
     }
-    let settings = point.map(|point| point.resolved()).unwrap_or_default();
     if !is_verbose {
         // A key without a value is off, and one of the workload is shared with other protocols.
-        let words =
-            keys::of_protocol(entry).into_iter().map(|key| key.brief(&settings["protocol"]));
+        let words = keys::of_protocol(entry).into_iter().map(|key| key.brief(point, "protocol"));
         let mut words =
             Vec::from_iter(words.map(|[word, _]| word).filter(|word| word.contains('=')));
         let more = if words.len() > MOST_KEYS { " …" } else { "" };
@@ -103,7 +101,7 @@ pub(super) fn explained(entry: &Entry, is_verbose: bool) -> Vec<String> {
     for (section, keys) in
         [("protocol", keys::of_protocol(entry)), ("workload", keys::of_workload(entry))]
     {
-        for [word, meaning] in keys.iter().map(|key| key.brief(&settings[section])) {
+        for [word, meaning] in keys.iter().map(|key| key.brief(point, section)) {
             add(&word, &meaning, MEANING_COLUMN);
         }
     }

@@ -101,7 +101,7 @@ fn write_evidence(point: &Point, seed: u64, dir: &Path) -> Result<(), Error> {
 /// Whether `test` searches this scenario. A case that a search or a sweep has saved is only run.
 pub(crate) fn is_searched(plan: &Plan) -> bool {
     let point = &plan.points[0];
-    let is_fresh = !point.derived.is_stored && point.document().get(key::FOUND.path).is_none();
+    let is_fresh = !point.derived.is_stored && !point.has(key::FOUND);
     point.simulation.programs().is_some() && is_fresh
 }
 

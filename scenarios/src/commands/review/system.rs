@@ -2,7 +2,6 @@
 
 use serde_json::{Value as Json, json};
 use sim_core::id::NodeId;
-use sim_core::settings::Origin;
 
 use super::ReviewArgs;
 use super::cases::{self, LayoutCase};
@@ -15,7 +14,7 @@ use crate::base::terminal::Terminal;
 use crate::commands::{honoured, open_one};
 use crate::load::open::{NO_FAILURE, Shard, outlasting};
 use crate::load::own_keys::schemas;
-use crate::load::point::{self, Point};
+use crate::load::point::Point;
 use crate::load::regions::LAYOUT;
 use crate::load::scenario::{self, Scenario};
 use crate::load::written::{CommandDefault, Written};
@@ -91,11 +90,6 @@ fn expectations(request: &Request, cases: &[LayoutCase]) -> Vec<Json> {
     all
 }
 
-/// Whether a point has a setting from the user, also by a flag of its system.
-fn is_given(point: &Point, path: &str) -> bool {
-    point.document().at(path).is_some_and(|it| it.origin != Origin(0))
-}
-
 impl<'a> System<'a> {
     pub(super) fn read(args: &'a ReviewArgs) -> Result<Self, Error> {
         let edits = args.laid.edits();
@@ -149,13 +143,11 @@ impl<'a> System<'a> {
 
     /// The different numbers of copies or nodes that the system's file has, the lowest first.
     fn counts(&self) -> Vec<u32> {
-        let count = |path: &str| self.alone.document().at(path)?.read::<u32>().ok();
-        let given = COPIES.into_iter().filter(|path| is_given(&self.alone, path));
+        let count = |path: &str| self.alone.written::<u32>(path);
+        let given = COPIES.into_iter().filter(|path| self.alone.is_given(path));
         let mut counts = Vec::from_iter(given.filter_map(count));
-        for (path, value) in crate::load::flags::written(&self.alone.document()) {
-            let count =
-                crate::base::values::text(&crate::base::values::plain(value)).parse::<u32>();
-            counts.extend(count.ok().filter(|_| counts_copies(&path)));
+        for (path, value) in self.alone.flags() {
+            counts.extend(value.parse::<u32>().ok().filter(|_| counts_copies(&path)));
         }
         counts.sort_unstable();
         counts.dedup();
@@ -262,8 +254,7 @@ impl<'a> System<'a> {
         }
 
         // These tolerate one faulty node of four, or of more, so each node needs a region of its own.
-        let [document, one] = [self.alone.resolved(), 1.into()].map(|it| point::settings(&it));
-        let nodes = point::fewest_nodes(&document, &one).ok().flatten().unwrap_or(0).max(4);
+        let nodes = self.alone.fewest_nodes_for_one_fault().unwrap_or(0).max(4);
         let regions = nodes.min(REGIONS.len() as u32);
         vec![
             named("3 zones", Layout::spread(nodes, 1)),

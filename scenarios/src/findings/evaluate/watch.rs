@@ -176,8 +176,7 @@ fn pause(point: &Point) -> (f64, &'static str) {
     }
 
     // The clients of a closed loop stay nearly in step, so more of them do not shorten the pause.
-    let slowest =
-        crate::team::calls::slowest_attempt(&crate::load::point::settings(&point.resolved()));
+    let slowest = point.thinking().map(|it| it.max).unwrap_or_default();
     let key = if slowest > load.think { "thinking" } else { "think" };
     ((slowest + load.think).as_millis_f64(), key)
 }

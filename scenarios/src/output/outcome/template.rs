@@ -7,7 +7,6 @@ use reports::stats::Observation;
 use sim_core::fault::Fault;
 use sim_core::meaning::Column;
 use sim_core::outcome::{Metrics, Verdict};
-use sim_core::time::DurationRange;
 
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::key;
@@ -28,8 +27,7 @@ use crate::findings::table::{DECIDED_NODES, WELFARE, cell, mean_of_agreements};
 use crate::findings::{liars, samples, untested};
 use crate::load::opinions;
 use crate::load::point::Point;
-use crate::load::template::{self, Part, Template};
-use crate::team::OPINIONS;
+use crate::load::template::{Part, Template};
 use crate::team::liars::in_words;
 
 /// The most times that one sentence is said.
@@ -120,9 +118,8 @@ fn templates(findings: &Findings<'_>) -> Vec<Template> {
         return Vec::new();
     }
     let first = &points[0];
-    let all_agree =
-        OPINIONS.iter().all(|key| first.document().at(&format!("workload.{key}")).is_none())
-            && first.derived.assumed.iter().any(|it| it.path == key::OPINIONS.path);
+    let all_agree = !first.has_opinions()
+        && first.derived.assumed.iter().any(|it| it.path == key::OPINIONS.path);
     let is_vote = first.is_vote() && first.answers.is_none() && !all_agree;
     let usual = (is_vote
         && first.sentences.is_empty()
@@ -137,9 +134,7 @@ fn templates(findings: &Findings<'_>) -> Vec<Template> {
             ])
         });
     let of_protocol = match points {
-        [only] if only.sentences.is_empty() => {
-            template::of_protocol(only.entry, || only.resolved())
-        }
+        [only] if only.sentences.is_empty() => only.sentences_of_protocol(),
         _ => Vec::new(),
     };
     first.sentences.iter().cloned().chain(usual).chain(of_protocol).collect()
@@ -233,9 +228,9 @@ fn setting(point: &Point, part: &Part) -> Option<String> {
         Part::Remaining => Some(format!("all {} agents", setting(point, &Part::Agents)?)),
         Part::Tally => tally(point),
         Part::Step => {
-            let can_wait = crate::team::providers::read(&point.document()).can_refuse();
+            let can_wait = point.providers().can_refuse();
             let wait = if can_wait { ", any wait for the provider," } else { "" };
-            Some(thinking(point).map_or_else(String::new, |it| {
+            Some(point.thinking().map_or_else(String::new, |it| {
                 format!("{} of thinking{wait} and ", spoken_range(it))
             }))
         }
@@ -290,13 +285,6 @@ fn loses_agents(point: &Point) -> bool {
         Fault::Crash { .. } => spec.lasts.is_none(),
         _ => false,
     })
-}
-
-/// The shortest and the longest model call of a point.
-pub(crate) fn thinking(point: &Point) -> Option<DurationRange> {
-    let all = crate::team::calls::spans(&crate::load::point::settings(&point.resolved()));
-    let (min, max) = (all.iter().map(|it| it.min).min()?, all.iter().map(|it| it.max).max()?);
-    (!max.is_zero()).then_some(DurationRange { min, max })
 }
 
 /// The values of a metric in the runs of a point.

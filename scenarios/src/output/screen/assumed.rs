@@ -8,7 +8,6 @@ use crate::base::terminal::{SHOWN, plural, wrapped};
 use crate::findings::defaults::spoken;
 use crate::load::derived::Assumed;
 use crate::load::point::Point;
-use crate::output::outcome::template::thinking;
 
 const INDENT: &str = "         ";
 
@@ -126,7 +125,7 @@ fn load(point: &Point) -> Option<String> {
         _ if point.has_steps() => {
             is_open.then(|| format!("{} agents work{span}", workload.clients))
         }
-        (_, None) if thinking(point).is_some() => {
+        (_, None) if point.thinking().is_some() => {
             Some(format!("a model call before each request of {clients}{span}"))
         }
         (_, Some(rate)) => Some(format!("load {rate} from {clients}{span}")),
@@ -145,7 +144,7 @@ fn periods(point: &Point) -> Vec<(String, String)> {
         let is_period = is_periodic && key == "period";
         let is_named = match point.derived.assumed.iter().find(|it| it.path == path) {
             Some(it) => it.words.is_empty() && (!it.is_default() || is_period),
-            None => is_period && point.document().at(&path).is_none(),
+            None => is_period && !point.has_at(&path),
         };
         if is_named {
             periods.push((

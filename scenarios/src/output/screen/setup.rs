@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use sim_core::fault::{ClockTrouble, DiskTrouble};
 use sim_core::fault::{Exit, Fault, FaultSpec};
 use sim_core::setup::{Gst, Setup};
 
@@ -50,14 +51,18 @@ pub(crate) fn fault(spec: &FaultSpec, point: &Point) -> String {
     let words = if is_misleading { words.replace("(program)", "(wrong)") } else { words };
     let words = clipped(&point.names().shown(words.strip_suffix(" | rest").unwrap_or(&words)), 56);
     // The kernel's words for a fault of a clock leave out its size.
-    let words = match serde_json::json!(spec)["by"].as_str() {
-        Some(by) if matches!(spec.fault, Fault::Clock { .. }) && !words.contains(by) => {
-            format!("{words} by {by}")
-        }
-        _ => words,
+    let size = match spec.fault {
+        Fault::Clock { trouble: ClockTrouble::Step(by), .. } => Some(by.to_string()),
+        Fault::Clock {
+            trouble:
+                ClockTrouble::Jump(by) | ClockTrouble::Strobe { by, .. } | ClockTrouble::Wave { by, .. },
+            ..
+        } => Some(format!("+{by}")),
+        _ => None,
     };
-    let words = match serde_json::json!(spec)["factor"].as_f64() {
-        Some(factor) if matches!(spec.fault, Fault::Disk { .. }) => format!("{words} ×{factor}"),
+    let words = match (size, &spec.fault) {
+        (Some(by), _) if !words.contains(&by) => format!("{words} by {by}"),
+        (_, Fault::Disk { trouble: DiskTrouble::Slow(factor), .. }) => format!("{words} ×{factor}"),
         _ => words,
     };
     match spec.lasts {
@@ -82,7 +87,7 @@ fn faults(point: &Point) -> String {
         count => vec![format!("{count} faults")],
     };
     if point.simulation.programs().is_some() {
-        words.extend(crate::load::machines::faults_of_job(&point.resolved()));
+        words.extend(crate::load::machines::faults_of_job(point));
     }
     let has_outage =
         || point.derived.written.iter().any(|path| path == crate::team::providers::DOWN);

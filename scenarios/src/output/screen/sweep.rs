@@ -10,7 +10,6 @@ use super::saturation;
 use crate::base::edit::Edits;
 use crate::base::key;
 use crate::findings::saturation::curves;
-use sim_core::settings::Origin;
 
 use super::{Block, Screen, grid, lead, setup, strip, table, typed};
 use crate::base::diagnostic::{clean, clipped, quoted};
@@ -169,9 +168,7 @@ fn remark(findings: &Findings<'_>) -> Option<String> {
             "The loss never ends, so {property} has no deadline that could be checked."
         ));
     }
-    let is_short = |point: &Point| {
-        point.document().get(key::HORIZON.path).is_some_and(|it| it.origin != Origin(0))
-    };
+    let is_short = |point: &Point| point.is_given(key::HORIZON.path);
     if let Some(Debt::Liveness(property)) = findings.debt()
         && findings.plan.points.iter().all(is_short)
     {

@@ -27,7 +27,6 @@ use records::guard::guarded;
 use serde_json::Value as Json;
 use sim_core::outcome::{Measure, Outcome};
 use sim_core::progress::Probe;
-use sim_core::settings::Origin;
 use sim_core::time::{Duration, Time};
 
 use self::trial::Allow;
@@ -179,14 +178,12 @@ pub(crate) struct Rules<'a> {
 
 /// The paths of the settings by which a scenario describes its system. A failure without them may have another cause.
 pub(crate) fn of_system(point: &Point, with_nodes: bool) -> Vec<String> {
-    let (written, resolved) = (point.document(), point.resolved());
-    let keys = resolved[key::PROTOCOL.path].as_object().into_iter().flat_map(|it| it.keys());
-    let keys = keys.filter(|key| *key != crate::load::identity::RESOLVED_FROM);
-    let mut paths: Vec<String> = keys.map(|key| format!("protocol.{key}")).collect();
+    let mut paths = point.paths_in(key::PROTOCOL);
+    paths.retain(|path| path != key::RESOLVED_FROM.path);
     // Some protocols are safe only with one writer.
     paths.push(key::WRITERS.path.to_owned());
     paths.retain(|path| {
-        let is_written = written.at(path).is_some_and(|it| it.origin != Origin(0));
+        let is_written = point.is_given(path);
         if path == key::NODES.path {
             with_nodes && is_written
         } else {

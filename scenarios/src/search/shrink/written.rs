@@ -42,12 +42,12 @@ pub fn headline(shrunk: &Shrunk) -> String {
 /// What is left, in a sentence: `3 nodes; crash n0 at 60ms for 5ms`.
 pub fn sentence(case: &FailingCase) -> String {
     let faults = Vec::from_iter(entries(&case.document).iter().filter_map(spec));
-    in_words(&case.document, case.nodes, &faults)
+    in_words(key::JOB.of(&case.document).is_some(), case.nodes, &faults)
 }
 
-pub(crate) fn in_words(document: &Json, nodes: u32, faults: &[FaultSpec]) -> String {
+pub(crate) fn in_words(is_job: bool, nodes: u32, faults: &[FaultSpec]) -> String {
     let nodes = if nodes == 1 { "1 node".to_owned() } else { format!("{nodes} nodes") };
-    let mut parts = Vec::from_iter(key::JOB.of(document).is_none().then_some(nodes));
+    let mut parts = Vec::from_iter((!is_job).then_some(nodes));
     parts.extend(faults.iter().map(strike));
     if parts.is_empty() { "no incident".to_owned() } else { parts.join("; ") }
 }

@@ -12,7 +12,7 @@ use crate::base::edit::Edits;
 use crate::base::error::Error;
 use crate::base::key;
 use crate::base::seeds::Seeds;
-use crate::base::values::{settings, text};
+use crate::base::values::text;
 use crate::findings::panels::is_for_choosing;
 use crate::load::opinions;
 use crate::load::point::Point;
@@ -33,7 +33,8 @@ pub(super) const MOST_KINDS: usize = 7;
 const CALLS: u64 = 12;
 
 /// The keys of the protocol that say how ballots are counted.
-pub(super) const OF_COUNTING: [&str; 3] = ["rule", "tie", "voters"];
+pub(super) const OF_COUNTING: [&str; 3] =
+    [key::RULE.path, key::TIE.path, key::PROTOCOL_VOTERS.path];
 
 /// The settings that say what the agents think, for all of them or for each in a team.
 const VIEWS: [&str; 8] = [
@@ -117,9 +118,9 @@ impl Lineup {
         }
         let assumed = written.complete(&mut edits, defaults);
         let point = load(mechanism, &edits)?.points.remove(0);
-        let team = Team::read(&settings(&point.resolved()), point.entry, &mut Vec::new());
+        let team = point.team();
 
-        let paths = OF_COUNTING.map(|key| format!("protocol.{key}"));
+        let paths = OF_COUNTING.map(str::to_owned);
         let counting = paths
             .into_iter()
             .filter_map(|path| written.value(&path).map(|value| (path, value)))
@@ -196,13 +197,17 @@ impl Lineup {
 
     /// Why a team whose answers are right or wrong gets only the fixed designs.
     pub(super) fn why_no_search(&self) -> Option<String> {
-        let document = self.point.document();
-        let is_set = |key: &&str| document.at(&format!("workload.{key}")).is_some();
+        let uncovered = [
+            key::ALWAYS.path,
+            key::CONDUCT.path,
+            key::DEVIANTS.path,
+            key::DEFAULT.path,
+            key::GRADES.path,
+        ];
         if self.job != TeamJob::Decision || !self.has_truth() {
             None
-        } else if let Some(key) =
-            ["always", "conduct", "deviants", "default", "grades"].into_iter().find(is_set)
-        {
+        } else if let Some(path) = uncovered.into_iter().find(|path| self.point.has_at(path)) {
+            let key = key::name(path);
             Some(format!("the calculation does not cover `{key}`"))
         } else {
             let is_short = self.team.answers.is_some() && self.halves.is_none();
@@ -322,8 +327,7 @@ impl Lineup {
 
     /// For how long its agents share state.
     pub(super) fn work_time(&self) -> Duration {
-        let [throttled, _] = crate::team::providers::pace(&self.point.document());
-        throttled.max(self.slowest_call() * CALLS)
+        self.point.throttled_time().max(self.slowest_call() * CALLS)
     }
 
     /// The period of heartbeats, if it is longer than usual. Those of a database would be nearly all events of a team

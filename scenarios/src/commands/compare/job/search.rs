@@ -106,9 +106,7 @@ pub(super) fn frontier(lineup: &Lineup) -> Option<Frontier> {
         lineup,
         questions: Questions::of(lineup, &pool, &choosing),
         weights: weights(lineup),
-        providers: crate::team::providers::read(&crate::base::values::settings(
-            &lineup.point.resolved(),
-        )),
+        providers: lineup.point.providers(),
         scores: BTreeMap::new(),
         survival: BTreeMap::new(),
         shapes: BTreeSet::new(),
