@@ -39,15 +39,19 @@ def processor_seconds() -> float:
     return usage.ru_utime + usage.ru_stime
 
 
+def set_up(synod: str, cluster: Cluster, folder: Path) -> Path:
+    """Writes the files of a cluster into an empty folder. Returns that of its machines."""
+    if cluster.file is None:
+        subprocess.run([synod, "init"], cwd=folder, capture_output=True, check=True)
+    else:
+        shutil.copytree((EXAMPLES / cluster.file).parent, folder, dirs_exist_ok=True)
+    return folder / Path(cluster.file or "cluster.toml").name
+
+
 def search(synod: str, cluster: Cluster, scale: int) -> tuple[int, float]:
     """The operations that have succeeded, and the time of the search with all its processes."""
     with tempfile.TemporaryDirectory() as folder:
-        if cluster.file is None:
-            subprocess.run([synod, "init"], cwd=folder, capture_output=True, check=True)
-        else:
-            shutil.copytree((EXAMPLES / cluster.file).parent, folder, dirs_exist_ok=True)
-        name = Path(cluster.file or "cluster.toml").name
-
+        name = set_up(synod, cluster, Path(folder)).name
         before = processor_seconds()
         command = [synod, "test", name, f"search.runs={cluster.runs * scale}", "-j1"]
         result = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)

@@ -31,7 +31,8 @@ const FIRST_TOUR: u64 = 2;
 /// The short cases come in blocks of so many, one for each of their kinds.
 const BLOCK: u64 = 4;
 
-/// The episodes of a storm, and the operations of an episode.
+/// The episodes of a storm, and the operations of an episode. More operations would each cost less, but a search would
+/// then try fewer faults: with 64, it takes about twice as long to find most defects of `benches/hunt`.
 const USUAL_STORM: (usize, u64) = (10, 16);
 const LIGHT_STORM: (usize, u64) = (4, 8);
 
