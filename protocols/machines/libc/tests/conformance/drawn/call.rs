@@ -207,7 +207,7 @@ pub(super) fn is_stated(calls: &[Call], linux: &str, node: &str) -> bool {
     let writable = |answer: &str| answer.matches(", 4)").count();
     match calls.last() {
         // A socket of TCP that has listened or connected is used again.
-        Some(Call::Bind { .. }) => is_invalid(node),
+        Some(Call::Bind { slot, .. }) => is_invalid(node) && has_had_peers(calls, *slot),
         Some(Call::Connect { .. }) => {
             is_invalid(linux) && node.starts_with("Operation now in progress")
         }
@@ -219,6 +219,24 @@ pub(super) fn is_stated(calls: &[Call], linux: &str, node: &str) -> bool {
         }
         _ => false,
     }
+}
+
+/// Whether the socket in a slot has listened, connected or been accepted, also through another of its descriptors.
+fn has_had_peers(calls: &[Call], slot: Slot) -> bool {
+    let mut slots = vec![slot];
+    for call in calls.iter().rev().chain(calls) {
+        if let Call::Duplicate { from, slot } = *call
+            && (slots.contains(&from) || slots.contains(&slot))
+        {
+            slots.extend([from, slot]);
+        }
+    }
+    calls.iter().any(|call| match call {
+        Call::Listen(slot, _) | Call::Connect { slot, .. } | Call::Accept { slot, .. } => {
+            slots.contains(slot)
+        }
+        _ => false,
+    })
 }
 
 /// SplitMix64 (Steele, Lea and Flood, 2014), and the slots that have got a descriptor.
