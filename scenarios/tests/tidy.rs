@@ -467,12 +467,11 @@ fn parts_exchange_no_text_and_no_json() {
 }
 
 /// Only these handle all settings of a point, because they write them to a file, or list them, whatever their keys are.
-const WITH_WHOLE_SCENARIOS: [&str; 14] = [
+const WITH_WHOLE_SCENARIOS: [&str; 13] = [
     "commands/explain.rs",
     "commands/explore.rs",
     "commands/fmt.rs",
     "commands/save.rs",
-    "output/screen/differences.rs",
     "runs/resolved.rs",
     "runs/results.rs",
     "runs/run_file.rs",

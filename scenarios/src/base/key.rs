@@ -268,6 +268,7 @@ keys! {
     TIMEOUT_FACTOR = "protocol.timeout_factor": Json;
     TOPOLOGY = "protocol.topology": Json;
     TYPE = "protocol.type": String;
+    VARS = "protocol.vars": Json;
     VERSIONS = "protocol.versions": String;
     VIEW_CHANGE_TIMEOUT = "protocol.view_change_timeout": Duration;
     VOTER_QUORUM = "protocol.voter_quorum": u64;

@@ -21,7 +21,7 @@ use crate::findings::comparison::{About, Row, Side, Wanted};
 use crate::findings::evaluate::watch::Watch;
 use crate::findings::outcome::{with_options, with_short_times};
 use crate::load::identity::RESOLVED_FROM;
-use crate::load::point::{Point, build, entry, settings};
+use crate::load::point::{Point, entry};
 use crate::load::question::is_latency;
 use crate::load::variant::LABEL;
 use crate::runs::capacity::is_carried;
@@ -156,7 +156,7 @@ pub(crate) struct Standing {
 }
 
 fn first_point(side: &Side) -> Option<Point> {
-    build("", settings(&side.about.as_ref()?.settings), Vec::new()).ok()
+    side.about.as_ref()?.settings.point()
 }
 
 /// The harms of a side of which only the table of runs was read.
@@ -183,16 +183,9 @@ fn stored_harms(side: &Side, first: &Point) -> Vec<Fact> {
 
 /// The labels of the sides. Values of one key of a protocol get that key, since `none` or `all` alone says nothing.
 fn names(sides: &[Side]) -> Vec<String> {
-    // A file of machines has keys of its own below `vars`.
-    let key = ["/protocol", "/protocol/vars"].into_iter().find_map(|table| {
-        let has_label = |side: &Side, key: &str| {
-            let table = side.about.as_ref().and_then(|about| about.settings.pointer(table));
-            table.is_some_and(|table| table[key] == *side.label)
-        };
-        let mut keys = sides[0].about.as_ref()?.settings.pointer(table)?.as_object()?.keys();
-        let is_name = |key: &str| ["kind", LABEL, RESOLVED_FROM].contains(&key);
-        keys.find(|key| !is_name(key) && sides.iter().all(|side| has_label(side, key)))
-    });
+    let mut shared = keys_of_label(&sides[0]);
+    shared.retain(|key| sides.iter().all(|side| keys_of_label(side).contains(key)));
+    let key = shared.first();
     let name = |side: &Side| match (key, side.label.as_str()) {
         (Some(key), label) => format!("{key}={label}"),
         // The target of a fault, for which people type `follower`.
@@ -200,6 +193,15 @@ fn names(sides: &[Side]) -> Vec<String> {
         (None, label) => label.to_owned(),
     };
     sides.iter().map(name).collect()
+}
+
+/// The keys of its protocol that have the label of a side as their value. A file of machines has its own below `vars`.
+fn keys_of_label(side: &Side) -> Vec<&str> {
+    let Some(about) = &side.about else { return Vec::new() };
+    let mut keys = about.settings.keys_with(key::PROTOCOL, &side.label);
+    keys.extend(about.settings.keys_with(key::VARS, &side.label));
+    keys.retain(|name| ![key::name(key::KIND.path), LABEL, RESOLVED_FROM].contains(name));
+    keys
 }
 
 /// How many runs of a side have this verdict.
@@ -211,12 +213,11 @@ pub(crate) fn rate(side: &Side, verdict: Verdict) -> Proportion {
 
 /// Whether requests pile up without any fault, at a side of which only the table of runs was read.
 fn is_overloaded<'a>(side: &'a Side, point: usize) -> bool {
-    let Some(About { settings, .. }) = &side.about else { return false };
+    let Some(About { settings, faults, .. }) = &side.about else { return false };
     // Lost messages also make a leader back off.
-    let is_lossless = key::LOSS.of(settings).is_some_and(|loss| loss.is_never())
+    let is_lossless = settings.get(key::LOSS).is_some_and(|loss| loss.is_never())
         && !side.points[point].0.contains("loss");
-    let is_fault_free = settings[key::FAULT.path].as_array().is_none_or(Vec::is_empty)
-        && (is_lossless || side.points[point].0.contains("rate"));
+    let is_fault_free = faults.is_empty() && (is_lossless || side.points[point].0.contains("rate"));
     let requests = CensoredSample::new(sample(side, point, "ops_count")).median();
     let requests = requests.map_or(0.0, |median| median.value);
     // Retries can turn an overload into a stall, which another rate does not have.

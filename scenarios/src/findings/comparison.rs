@@ -10,7 +10,7 @@ use reports::stats::{
     Compared, Difference, Interval, Observation, PAIRED_RESAMPLES, TooFew, holm, is_share,
     paired_difference,
 };
-use serde_json::Value as Json;
+use sim_core::fault::FaultSpec;
 use sim_core::meaning::Better;
 
 use crate::base::key;
@@ -18,7 +18,7 @@ use crate::base::lists::distinct;
 use crate::base::registry::{self, kind_of_answer};
 use crate::base::status::Status;
 use crate::load::expect::Stat;
-use crate::load::point::Point;
+use crate::load::point::{AllSettings, Point};
 use crate::load::question::is_latency;
 use crate::load::tolerance::Tolerance;
 use crate::runs::plan::Plan;
@@ -46,7 +46,9 @@ pub(crate) struct About {
     /// How many faults it survives, for each number of nodes that it runs with.
     pub survives: Vec<(u32, Tolerance)>,
     /// The settings of its first point, with all defaults.
-    pub settings: Json,
+    pub settings: AllSettings,
+    /// The schedule of faults of that point.
+    pub faults: Vec<FaultSpec>,
 }
 
 impl About {
@@ -70,7 +72,8 @@ impl About {
             clients_on_network: first.entry.traits.clients_on_network
                 || first.get(key::CLIENTS_AT).is_some_and(|at| at == "network"),
             survives,
-            settings: first.resolved.clone(),
+            settings: first.all_settings(),
+            faults: first.simulation.setup().faults.clone(),
         })
     }
 }
@@ -556,7 +559,8 @@ mod tests {
             problem,
             clients_on_network: false,
             survives: Vec::new(),
-            settings: Json::Null,
+            settings: AllSettings::default(),
+            faults: Vec::new(),
         };
         let of = |problem| Side { about: Some(about(problem)), ..side("a", times(0.0)) };
         let (vote, log, store) = (of("decision"), of("log"), of("kv"));

@@ -101,11 +101,12 @@ fn follows_length(metric: &str, firsts: &[Option<Point>]) -> bool {
 
 /// The key of the workload that gives the sides runs of unequal length, if there is one.
 pub(crate) fn unequal_length(sides: &[Side]) -> Option<&'static str> {
-    ["start", "until"].into_iter().find(|key| {
+    let differs = |path: &&str| {
         let known = sides.iter().filter_map(|side| side.about.as_ref());
-        let values: Vec<_> = known.map(|about| &about.settings[key::WORKLOAD.path][*key]).collect();
+        let values = Vec::from_iter(known.map(|about| about.settings.in_words().remove(*path)));
         values.iter().any(|value| *value != values[0])
-    })
+    };
+    [key::START.path, key::UNTIL.path].into_iter().find(differs).map(key::name)
 }
 
 impl Ranking {

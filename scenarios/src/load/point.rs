@@ -2,14 +2,14 @@
 //!
 //! Sections are read one by one, so that a mistake in `[network]` does not hide one in `[[fault]]`.
 
+mod all_settings;
 mod questions;
 mod resolved;
 mod variation;
 
 use std::borrow::Cow;
-use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
 
 use protocols::problem::decision::Answers;
 use records::guard::shielded;
@@ -21,6 +21,7 @@ use sim_core::setup::{MAX_NODES, Setup};
 use sim_core::simulation::{Entry, Simulation};
 use sim_core::time::{Duration, DurationRange};
 
+pub(crate) use self::all_settings::AllSettings;
 use self::resolved::resolve;
 pub(crate) use self::variation::Variation;
 use crate::base::diagnostic::{Diagnostic, clean};
@@ -59,10 +60,7 @@ pub struct Point {
     pub params: Vec<(String, Settings)>,
     /// The same values as they are understood, where the resolved settings have them.
     pub(crate) understood: Vec<Option<Json>>,
-    /// The whole document; [`Point::document`] does not keep it in memory.
-    pub document: OnDemand<Settings>,
-    /// Everything that is run; [`Point::resolved`] does not keep it in memory.
-    pub resolved: OnDemand<Json>,
+    pub(crate) document: Document,
     pub(crate) allow_unsafe: bool,
     /// What is unsafe about it and was allowed.
     pub allowed: Vec<String>,
@@ -129,36 +127,6 @@ impl Document {
             }
         }
     }
-}
-
-/// A part of a point that is made when it is first read.
-pub struct OnDemand<T> {
-    value: OnceLock<T>,
-    document: Document,
-    make: fn(&Document) -> T,
-}
-
-impl<T> OnDemand<T> {
-    const fn new(document: Document, make: fn(&Document) -> T) -> Self {
-        Self { value: OnceLock::new(), document, make }
-    }
-}
-
-impl<T> Deref for OnDemand<T> {
-    type Target = T;
-
-    fn deref(&self) -> &T {
-        self.value.get_or_init(|| (self.make)(&self.document))
-    }
-}
-
-fn document_of(document: &Document) -> Settings {
-    document.read().into_owned()
-}
-
-fn resolved_of(document: &Document) -> Json {
-    // It was built before, so that it can be built again.
-    build("", document_of(document), Vec::new()).map_or(Json::Null, |point| point.resolved())
 }
 
 impl Point {
@@ -269,7 +237,7 @@ impl Point {
 
     /// Whether it is one of `[[sweep.point]]`.
     pub(crate) const fn is_listed(&self) -> bool {
-        matches!(self.document.document, Document::Listed(..))
+        matches!(self.document, Document::Listed(..))
     }
 
     /// The label of its failure, if it is a case of a review.
@@ -287,14 +255,13 @@ impl Point {
 
     /// The same experiment, whose document is shared with others.
     pub(crate) fn with_document(mut self, document: Document) -> Self {
-        self.document = OnDemand::new(document.clone(), document_of);
-        self.resolved = OnDemand::new(document, resolved_of);
+        self.document = document;
         self
     }
 
     /// The whole document, with the places of its values.
     pub fn document(&self) -> Cow<'_, Settings> {
-        self.document.document.read()
+        self.document.read()
     }
 
     /// The swept settings as people write them: `network.loss=1% protocol.nodes=5`.
@@ -412,8 +379,7 @@ pub fn build(
         simulation,
         params,
         understood,
-        document: OnDemand::new(document.clone(), document_of),
-        resolved: OnDemand::new(document, resolved_of),
+        document,
         allow_unsafe,
         allowed,
         places,

@@ -255,7 +255,7 @@ impl Reading<'_> {
         for reference in &self.references {
             match self.baselines.get(reference) {
                 Some(it) if it.points.first().is_some_and(|it| it.entry.problem == "decision") => {
-                    scenarios.push(it)
+                    scenarios.push(it);
                 }
                 _ => return,
             }

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use records::outage::UNAVAILABLE;
 use serde_json::{Value as Json, json};
+use sim_core::fault::{Fault, FaultSpec};
 use sim_core::outcome::Verdict;
+use sim_core::target::Target;
 
 use super::sides::{self, Concluded, grouped};
 use super::{difference, unequal};
@@ -168,12 +170,12 @@ fn too_few(compared: &Compared<'_>, unproven: &Unproven) -> String {
 
 /// The sides whose leader a fault hits, if its target is a fixed node and so does not say that.
 fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
-    let faults = compared.sides[0].about.as_ref()?.settings[key::FAULT.path].as_array()?;
-    let is_node =
-        |target: &&str| target.strip_prefix('n').is_some_and(|it| it.parse::<u32>().is_ok());
-    let [fault] = &faults[..] else { return None };
-    let [target] = &fault["target"].as_array()?[..] else { return None };
-    let node = target.as_str().filter(is_node)?;
+    let [FaultSpec { fault, .. }] = &compared.sides[0].about.as_ref()?.faults[..] else {
+        return None;
+    };
+    let is_of_links =
+        matches!(fault, Fault::Partition { .. } | Fault::OneWay { .. } | Fault::Link { .. });
+    let (false, &[Target::Node(node)]) = (is_of_links, &fault.targets()[..]) else { return None };
     let mut names = Vec::new();
     for (side, name) in compared.sides.iter().zip(&compared.names) {
         if sample(side, 0, "failover_ms").len() == side.points[0].1.len() {
@@ -192,8 +194,8 @@ fn lost_leaders(compared: &Compared<'_>) -> Option<String> {
 /// The milliseconds in which a client of a side has asked every node.
 fn longest_retry(side: &Side) -> Option<f64> {
     let settings = &side.about.as_ref()?.settings;
-    let timeout = key::TIMEOUT.of(settings)?;
-    Some(timeout.as_millis_f64() * key::NODES.of(settings)? as f64)
+    let timeout = settings.get(key::TIMEOUT)?;
+    Some(timeout.as_millis_f64() * settings.get(key::NODES)? as f64)
 }
 
 /// The failovers, where the outages do not tell the sides apart because they end with the clients' next retry.
@@ -241,7 +243,7 @@ fn hidden_tail(compared: &Compared<'_>) -> Option<String> {
     // The first request of each client has to find the leader, and a few such requests make the tail.
     let mut clients = BTreeSet::new();
     for about in compared.sides.iter().filter_map(|side| side.about.as_ref()) {
-        clients.extend(key::CLIENTS.of(&about.settings));
+        clients.extend(about.settings.get(key::CLIENTS));
     }
     Some(match clients.last().filter(|_| clients.len() > 1) {
         Some(most) => format!("{values}, but with unequal numbers of clients: try clients={most}."),

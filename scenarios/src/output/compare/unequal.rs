@@ -89,11 +89,11 @@ fn known(sides: &[Side]) -> Vec<(&str, &About)> {
 
 /// What no setting can make equal.
 fn remark(about: &About) -> Option<String> {
-    key::KIND.of(&about.settings)?.as_str().and_then(entry).and_then(caveat)
+    about.settings.get(key::KIND)?.as_str().and_then(entry).and_then(caveat)
 }
 
 pub(crate) fn runs_programs(side: &Side) -> bool {
-    let kind = side.about.as_ref().and_then(|about| key::KIND.of(&about.settings));
+    let kind = side.about.as_ref().and_then(|about| about.settings.get(key::KIND));
     kind.is_some_and(|kind| kind == crate::load::machines::MACHINES)
 }
 

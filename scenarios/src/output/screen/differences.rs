@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value as Json;
-
 use crate::base::diagnostic::{clean, clipped};
 use crate::base::key;
 use crate::base::setting_names::short_setting;
@@ -11,7 +9,7 @@ use crate::base::values::text;
 use crate::findings::compared::Compared;
 use crate::load::curve;
 use crate::load::identity::{RESOLVED_FROM_PATH, identity};
-use crate::load::point::Point;
+use crate::load::point::{AllSettings, Point};
 
 /// The most sides that get a column.
 const MOST_SIDES: usize = 8;
@@ -34,7 +32,7 @@ pub(crate) struct SideSettings {
 
 impl SideSettings {
     /// `point` is known for a side that was run.
-    fn new(name: &str, settings: &Json, point: Option<&Point>) -> Self {
+    fn new(name: &str, settings: &AllSettings, point: Option<&Point>) -> Self {
         let (mut values, mut notable) = (leaves(settings), BTreeSet::new());
         if let Some(Point { derived, .. }) = point {
             for assumed in &derived.assumed {
@@ -54,8 +52,8 @@ impl SideSettings {
             }
             notable.extend(derived.given.iter().map(|given| given.path.clone()));
         }
-        let [protocol, nodes] = [key::KIND.path, key::NODES.path]
-            .map(|path| crate::base::values::at(settings, path).map(text).unwrap_or_default());
+        let protocol = settings.get(key::KIND).as_ref().map(text).unwrap_or_default();
+        let nodes = settings.get(key::NODES).map(|it| it.to_string()).unwrap_or_default();
         // Clients that are part of the protocol choose their nodes themselves.
         if crate::load::point::entry(&protocol).is_some_and(|entry| entry.traits.clients_on_network)
             && !notable.contains(key::RETRY.path)
@@ -71,7 +69,7 @@ impl SideSettings {
         let (mut seen, mut sides) = (BTreeSet::new(), Vec::new());
         for point in points.iter().filter(|it| seen.insert((&it.scenario, identity(it)))) {
             let name = &if has_scenarios { point.scenario.clone() } else { identity(point) };
-            sides.push(Self::new(name, &point.resolved(), Some(point)));
+            sides.push(Self::new(name, &point.all_settings(), Some(point)));
         }
         sides
     }
@@ -143,25 +141,11 @@ const ELSEWHERE: [&str; 6] = [
 ];
 
 /// All settings by their paths, but for those that name the side or are told elsewhere.
-pub(crate) fn leaves(settings: &Json) -> BTreeMap<String, String> {
-    fn gather(value: &Json, path: &str, found: &mut BTreeMap<String, String>) {
-        if let Some(faults) = value.as_array().filter(|_| path == "fault") {
-            for (place, fault) in faults.iter().enumerate() {
-                gather(fault, &format!("fault[{place}]"), found);
-            }
-            return;
-        }
-        let Json::Object(fields) = value else {
-            found.insert(path.to_owned(), clipped(&text(value), 40));
-            return;
-        };
-        for (key, value) in fields {
-            let dot = if path.is_empty() { "" } else { "." };
-            gather(value, &format!("{path}{dot}{key}"), found);
-        }
+pub(crate) fn leaves(settings: &AllSettings) -> BTreeMap<String, String> {
+    let mut found = settings.in_words();
+    for value in found.values_mut() {
+        *value = clipped(value, 40);
     }
-    let mut found = BTreeMap::new();
-    gather(settings, "", &mut found);
     found.retain(|path, _| !ELSEWHERE.contains(&path.as_str()));
     // A request that costs what a message costs is the rule, whether it is one or not.
     if found.get(key::REQUEST.path) == found.get(key::RECEIVE.path) {
