@@ -11,6 +11,7 @@ use crate::base::key::{self, Key};
 use crate::load::curve::Search;
 use crate::load::flags;
 use crate::load::open::limits_on_harm;
+#[cfg(feature = "command-line")]
 use crate::load::template::{self, Template};
 use crate::team::{OPINIONS, Team, calls, pipeline, providers};
 
@@ -72,6 +73,7 @@ impl Point {
     }
 
     /// The sentences in which its protocol wants to be answered.
+    #[cfg(feature = "command-line")]
     pub(crate) fn sentences_of_protocol(&self) -> Vec<Template> {
         template::of_protocol(self.entry, || self.resolved())
     }
