@@ -66,8 +66,9 @@ impl Thread {
         self.tree.find(if process == 0 { self.process.id } else { process }).ok_or(Errno(ESRCH))
     }
 
-    /// Handles the end of a process that is not the first.
+    /// Handles the end of a process that is not the first (_exit(2)).
     pub(super) fn end_child(&self, ending: Ending) {
+        assert!(!self.is_first_process(), "the end of the first process is that of its node");
         tell(|| match ending {
             Ending::Signal(SIGKILL) => Act::Killed,
             other => Act::Other(in_words(other)),
@@ -123,6 +124,7 @@ impl Processes for Thread {
         self.machine().system().declined.contains(function)
     }
 
+    /// fork(2).
     fn fork(&self) -> Result<Arc<dyn Os>> {
         self.machine().system().work.count_start();
         let most = self.program().most_processes;
@@ -140,10 +142,12 @@ impl Processes for Thread {
         inherited.relatives.parent = self.process.id;
         let child = Process::new(self.next_id(), lock(&self.process.descriptors).copy(), inherited);
         child.life().started = self.tree.scheduler.now();
-        lock(&self.tree.processes).insert(child.id, Arc::clone(&child));
+        let earlier = lock(&self.tree.processes).insert(child.id, Arc::clone(&child));
+        assert!(earlier.is_none(), "no process gets the ID of another, or of a zombie");
         Ok(Arc::new(Self::within(&self.tree, &child)))
     }
 
+    /// vfork(2).
     fn wait_for_exec(&self, child: u32) {
         let has_memory = |child: Arc<Process>| !child.has_ended() && !child.life().has_executed;
         _ = self.block(None, |cx| {
@@ -159,6 +163,7 @@ impl Processes for Thread {
         self.executable_at(at, arguments)
     }
 
+    /// execve(2).
     fn execute(&self, executable: &Executable) {
         self.machine().system().work.count_start();
         let transient = lock(&self.process.descriptors).transient.clone();
@@ -185,6 +190,7 @@ impl Processes for Thread {
         }
     }
 
+    /// waitid(2).
     fn wait_for_child(&self, which: i32, options: i32) -> Result<Option<Signal>> {
         self.block_until_signal(None, |cx| {
             let mut children = self.meant_by(which);
@@ -203,6 +209,7 @@ impl Processes for Thread {
         })
     }
 
+    /// kill(2).
     fn kill(&self, which: i32, signal: Signal) -> Result {
         let targets = self.meant_by(which);
         targets.iter().for_each(|process| process.send(signal));
@@ -213,6 +220,7 @@ impl Processes for Thread {
         Ok(self.own_or(process)?.relatives())
     }
 
+    /// setpgid(2).
     fn set_group(&self, process: u32, group: u32) -> Result {
         let process = self.own_or(process)?;
         let (group, own) = (if group == 0 { process.id } else { group }, process.relatives());
@@ -233,6 +241,7 @@ impl Processes for Thread {
         Ok(())
     }
 
+    /// setsid(2).
     fn start_session(&self) -> Result {
         // Whether the first process leads a group depends on its supervisor, so it may always do this.
         let id = self.process.id;

@@ -77,6 +77,7 @@ impl Counter {
             self.due =
                 (now - Duration::from_nanos(into_interval as u64)).checked_add(self.interval);
         }
+        assert!(self.due.is_none_or(|next| next > now), "each expiry so far is counted at once");
         self.add(1 + late.checked_div(interval).unwrap_or(0) as u64);
     }
 }

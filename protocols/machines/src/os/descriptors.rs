@@ -159,7 +159,9 @@ impl Table {
         }
         self.open.resize(self.open.len().max(place + 1), None);
         self.open[place] = Some(description);
-        Ok(self.first + place as Fd)
+        let fd = self.first + place as Fd;
+        assert!(!self.transient.contains(&fd), "a number loses FD_CLOEXEC when it is closed");
+        Ok(fd)
     }
 
     pub(super) fn descriptions(&self) -> impl Iterator<Item = &Arc<Description>> {
@@ -178,6 +180,7 @@ impl Table {
             lock(&TAKEN).remove(&range);
         }
         self.open = Vec::new();
+        self.transient.clear();
     }
 }
 
@@ -273,6 +276,7 @@ fn wake_foreign(fd: Fd) {
 }
 
 impl Descriptors for Thread {
+    /// read(2).
     fn read(&self, fd: Fd, most: usize) -> Result<Vec<u8>> {
         let description = self.description(fd)?;
         match &description.kind {
@@ -299,6 +303,7 @@ impl Descriptors for Thread {
         }
     }
 
+    /// write(2).
     fn write(&self, fd: Fd, bytes: &[u8]) -> Result<usize> {
         let description = match self.description(fd) {
             Err(_) if fd >= FIRST_FD && bytes == 1_u64.to_ne_bytes() => {
@@ -328,6 +333,7 @@ impl Descriptors for Thread {
         Ok(bytes.len())
     }
 
+    /// close(2).
     fn close(&self, fd: Fd) -> Result {
         self.pass_real(fd)?;
         self.release_locks_at(fd);
@@ -346,6 +352,7 @@ impl Descriptors for Thread {
         Ok(())
     }
 
+    /// dup(2).
     fn duplicate(&self, fd: Fd, lowest: Fd) -> Result<Fd> {
         if self.pass_real(fd).is_err() {
             return self.add(Kind::Real(fd), O_RDWR);
@@ -458,6 +465,7 @@ impl Descriptors for Thread {
         }
     }
 
+    /// epoll_wait(2).
     fn events(
         &self,
         epoll: Fd,

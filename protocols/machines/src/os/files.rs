@@ -175,6 +175,7 @@ impl Thread {
                 (entry, Some(real)) => read_real(real, entry, start, most)?,
                 (_, None) => return Err(Errno(EISDIR)),
             };
+            assert!(bytes.len() <= most, "a read fits its buffer");
             if offset.is_none() {
                 file.position += bytes.len() as u64;
             }
@@ -296,6 +297,7 @@ impl Thread {
 }
 
 impl Files for Thread {
+    /// open(2).
     fn open(&self, at: At<'_>, flags: i32, mode: u32) -> Result<Fd> {
         let flags = if flags & O_PATH == 0 { flags } else { flags & OF_PATH };
         if flags & O_CREAT != 0 && Last::of(at.1) == Last::Slash {
@@ -421,6 +423,7 @@ impl Files for Thread {
         }
     }
 
+    /// lseek(2).
     fn seek(&self, fd: Fd, to: SeekFrom) -> Result<u64> {
         match self.usable(fd)?.kind {
             Kind::File(_) => {}
@@ -484,6 +487,7 @@ impl Files for Thread {
         Ok(())
     }
 
+    /// fsync(2).
     fn sync(&self, fd: Fd) -> Result {
         self.sync_bytes(fd, ALL_BYTES)
     }
@@ -492,6 +496,7 @@ impl Files for Thread {
         self.sync_bytes(fd, pages_around(bytes))
     }
 
+    /// syncfs(2).
     fn sync_disk(&self) -> Result {
         let mark = self.machine().lock().disk.sync_all();
         self.wait_until_durable(
@@ -501,6 +506,7 @@ impl Files for Thread {
         Ok(())
     }
 
+    /// posix_fadvise(2).
     fn evict(&self, fd: Fd) -> Result {
         let inode = self.with_file(fd, |file, _| Ok(file.open.inode))?;
         self.machine().lock().disk.evict(inode);
@@ -518,6 +524,7 @@ impl Files for Thread {
         Ok(())
     }
 
+    /// chown(2).
     fn set_owner(&self, status: Status, owner: [u32; 2]) {
         let new = [0, 1].map(|at| if owner[at] == u32::MAX { status.owner[at] } else { owner[at] });
         self.set_attribute(status.inode, |own| own.owner = Some(new));
@@ -530,6 +537,7 @@ impl Files for Thread {
         Ok(())
     }
 
+    /// flock(2).
     fn lock(&self, fd: Fd, operation: i32) -> Result {
         self.usable(fd)?;
         let whole = |kind| RangeLock { kind, start: 0, end: u64::MAX, process: None };
@@ -545,6 +553,7 @@ impl Files for Thread {
         })
     }
 
+    /// fcntl_locking(2).
     fn lock_range(&self, fd: Fd, wanted: RangeLock, waits: bool) -> Result {
         self.usable(fd)?;
         let (identity, mode) =
@@ -582,6 +591,7 @@ impl Files for Thread {
         self.conflict(fd, Family::Fcntl, wanted, &Context::from_waker(Waker::noop()))
     }
 
+    /// mmap(2).
     fn mappable(&self, fd: Fd, protection: i32, flags: i32) -> Result<Fd> {
         if !matches!(self.description(fd)?.kind, Kind::File(_)) {
             return Err(Errno(ENODEV));
@@ -630,6 +640,7 @@ impl Files for Thread {
         })
     }
 
+    /// mkdir(2).
     fn create_directory(&self, at: At<'_>, mode: u32) -> Result {
         let path = self.in_turn(self.key_of_name(at)?)?;
         self.check_free(&path)?;
@@ -641,6 +652,7 @@ impl Files for Thread {
         Ok(())
     }
 
+    /// unlink(2) and rmdir(2).
     fn remove(&self, at: At<'_>, is_directory: bool) -> Result {
         let path = self.in_turn(self.key_of_name(at)?)?;
         match (Last::of(at.1), is_directory) {
@@ -657,6 +669,7 @@ impl Files for Thread {
         Ok(())
     }
 
+    /// rename(2).
     fn rename(&self, from: At<'_>, to: At<'_>, may_replace: bool) -> Result {
         self.move_entry(
             &self.in_turn(self.key_of_name(from)?)?,
@@ -666,6 +679,7 @@ impl Files for Thread {
         )
     }
 
+    /// symlink(2).
     fn symbolic_link(&self, target: &Path, at: At<'_>) -> Result {
         if target.as_os_str().is_empty() {
             return Err(Errno(ENOENT));
@@ -677,6 +691,7 @@ impl Files for Thread {
         Ok(())
     }
 
+    /// link(2).
     fn link(&self, from: At<'_>, to: At<'_>) -> Result {
         let from = self.in_turn(self.key_of_link(from)?)?;
         let (entry, last, to) = (self.entry(&from)?, Last::of(to.1), self.key_of_name(to)?);

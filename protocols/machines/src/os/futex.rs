@@ -1,4 +1,4 @@
-//! Futexes, of which the locks, channels and condition variables of Rust are made.
+//! Futexes, of which the locks, channels and condition variables of Rust are made (futex(2)).
 //!
 //! All closures have one address space, so they have one table. They also share statics with threads outside the
 //! simulation. Each process of a program has its own.
@@ -76,6 +76,7 @@ impl Thread {
         timeout: Option<Duration>,
         has_changed: impl Fn() -> bool,
     ) -> Result {
+        assert!(!self.futexes().has(address, &self.waker), "a thread has left its last wait");
         self.futexes().waiting.entry(address).or_default().push(self.waker.clone());
         let result = self.block_on_thread(timeout, |_| {
             let is_woken = !self.futexes().has(address, &self.waker) || has_changed();

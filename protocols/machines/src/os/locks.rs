@@ -1,4 +1,4 @@
-//! Advisory locks on files. Those of `flock` and those of `fcntl` do not see each other.
+//! Advisory locks on files. Those of `flock` and those of `fcntl` do not see each other (flock(2)).
 
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
@@ -145,6 +145,7 @@ impl Thread {
         wanted: RangeLock,
         cx: &Context<'_>,
     ) -> Poll<Result> {
+        assert!(wanted.start < wanted.end, "a lock has at least one byte");
         if wanted.kind != F_UNLCK && self.conflict(fd, family, wanted, cx)?.is_some() {
             return Poll::Pending;
         }
@@ -154,6 +155,10 @@ impl Thread {
                 held.release(wanted);
             }
             if is_own && wanted.kind != F_UNLCK {
+                assert!(
+                    !held.ranges.iter().any(|other| excludes(*other, wanted)),
+                    "a new lock has replaced those of its owner, and waited for all others"
+                );
                 held.ranges.push(wanted);
             }
         }))

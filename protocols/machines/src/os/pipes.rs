@@ -1,4 +1,4 @@
-//! Pipes and pairs of Unix sockets. Both ends are on one machine, so no fault concerns them.
+//! Pipes and pairs of Unix sockets (pipe(7), unix(7)). Both ends are on one machine, so no fault concerns them.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -205,6 +205,10 @@ impl End {
 
         // A read ends with the first message that has descriptors.
         let places = buffer.enclosed.front().map(|(places, _)| places.clone());
+        assert!(
+            places.as_ref().is_none_or(|places| places.start >= buffer.taken),
+            "descriptors leave with the first of their bytes"
+        );
         let most = places.as_ref().map_or(most, |places| most.min(places.end - buffer.taken));
         let count = buffer.lengths.front().copied().unwrap_or(buffer.bytes.len().min(most));
         let bytes = buffer.bytes.make_contiguous()[..count].to_vec();
@@ -222,6 +226,10 @@ impl End {
         }
         buffer.bytes.drain(..count);
         buffer.lengths.pop_front();
+        assert!(
+            !self.has_datagrams() || !buffer.lengths.is_empty() || buffer.bytes.is_empty(),
+            "each byte belongs to a datagram"
+        );
         buffer.taken += count;
         let is_reached = places.is_some_and(|places| places.start < buffer.taken);
         let enclosed = buffer.enclosed.pop_front_if(|_| is_reached).unwrap_or_default().1;
@@ -270,6 +278,7 @@ impl End {
         if count < bytes.len() && (is_atomic || count == 0) {
             return wait(&mut buffer.waiting_for_room, cx);
         }
+        assert!(count == bytes.len() || !is_atomic, "an atomic write is never split");
         if count > 0 && !enclosed.is_empty() {
             let start = buffer.taken + buffer.bytes.len();
             buffer.enclosed.push_back((start..start + count, std::mem::take(enclosed)));

@@ -148,6 +148,7 @@ impl Socket {
             self.binding = Some(state.tcp.bind(endpoint, self.options.of_tcp().reuses_address));
         }
         drop(state);
+        assert_ne!(endpoint.port, 0, "the port 0 marks a socket that is not bound");
         self.endpoint = endpoint;
         self.local.set_port(endpoint.port);
         self.apply_options();
@@ -171,6 +172,7 @@ impl Socket {
         }
     }
 
+    /// bind(2) and ip(7).
     pub(super) fn bind(&mut self, address: SocketAddr) -> Result {
         if self.local.port() != 0 {
             return Err(Errno(EINVAL));
@@ -211,6 +213,7 @@ impl Socket {
         Err(Errno(EADDRINUSE))
     }
 
+    /// listen(2).
     pub(super) fn listen(&mut self, backlog: usize) -> Result {
         match self.role {
             Role::Undecided => {
@@ -255,6 +258,7 @@ impl Socket {
         }
     }
 
+    /// connect(2).
     pub(super) fn connect(&mut self, address: SocketAddr) -> Result {
         if !matches!(self.role, Role::Undecided | Role::Datagrams) {
             return Err(Errno(EISCONN));
@@ -283,6 +287,7 @@ impl Socket {
         Ok(())
     }
 
+    /// accept(2).
     pub(super) fn poll_accept(&self, cx: &Context<'_>) -> Poll<Result<Self>> {
         match self.role {
             Role::Listener => {}
@@ -290,6 +295,7 @@ impl Socket {
             Role::Undecided | Role::Stream(_) => return Poll::Ready(Err(Errno(EINVAL))),
         }
         let link = ready!(self.machine.lock().tcp.poll_accept(self.endpoint, cx));
+        assert_eq!(link.port, self.endpoint.port, "a listener gets only what was sent to its port");
         let own = Peer { node: self.me(), address: link.address, port: link.port };
         let peer = Peer { node: link.peer, address: link.peer_address, port: link.peer_port };
 
@@ -341,6 +347,7 @@ impl Socket {
         Ok(())
     }
 
+    /// recv(2).
     pub(super) fn poll_receive(
         &mut self,
         most: usize,
@@ -410,6 +417,7 @@ impl Socket {
         self.peer.filter(|_| is_connected).ok_or(Errno(ENOTCONN))
     }
 
+    /// shutdown(2).
     pub(super) fn shut_down(&mut self, how: i32) -> Result {
         match self.role {
             Role::Stream(link) => {
@@ -460,6 +468,7 @@ impl Socket {
         }
     }
 
+    /// socket(7) and tcp(7).
     pub(super) fn option(&self, key: [i32; 2]) -> Result<Vec<u8>> {
         let number = match key {
             [SOL_SOCKET, SO_ERROR] => {

@@ -9,6 +9,7 @@ use crate::argument::{self, Argument, Buffers};
 use crate::memory::Memory;
 use crate::os::{Clock, Error, Fd, MOST_DESCRIPTORS, Os, Result, Schedule};
 
+/// writev(2).
 pub(super) unsafe fn write_all(
     os: &dyn Os,
     fd: Fd,
@@ -58,6 +59,7 @@ pub(crate) unsafe fn control_device(
     }
 }
 
+/// pipe2(2).
 pub(super) unsafe fn pipe(os: &dyn Os, ends: Argument, flags: c_int) -> Result {
     if flags & O_DIRECT != 0 {
         return Err(Error::Refused("whose flag O_DIRECT is not simulated".to_owned()));
@@ -75,6 +77,7 @@ pub(super) fn timer(os: &dyn Os, clock: Clock, flags: c_int) -> Result<Fd> {
     }
 }
 
+/// timerfd_settime(2).
 pub(super) unsafe fn schedule(
     os: &dyn Os,
     fd: Fd,
@@ -116,6 +119,7 @@ pub(super) unsafe fn watch(
     os.watch(epoll, operation, fd, interest)
 }
 
+/// poll(2).
 pub(super) unsafe fn poll(
     os: &dyn Os,
     first: Argument,
@@ -129,6 +133,7 @@ pub(super) unsafe fn poll(
     unsafe {
         let mut all = first.slice::<pollfd>(count)?.to_vec();
         let ready = os.poll(&mut all, timeout)?;
+        assert!(ready <= count, "each entry counts once, however many events it has");
         first.fill(count, &all)?;
         Ok(ready)
     }

@@ -29,6 +29,7 @@ pub(super) unsafe fn read(
     unsafe { buffers.scatter(&bytes) }
 }
 
+/// pwritev2(2).
 pub(super) unsafe fn write(
     os: &dyn Os,
     fd: Fd,
@@ -111,7 +112,7 @@ pub(super) fn sync_mapped(os: &dyn Os, start: usize, length: usize, flags: c_int
     os.sync_mapped(start..start.saturating_add(length))
 }
 
-/// `offset` points to the place in the file, or is null for its position.
+/// `offset` points to the place in the file, or is null for its position (sendfile(2)).
 pub(super) unsafe fn send_file(
     os: &dyn Os,
     from: Fd,
@@ -142,6 +143,7 @@ pub(super) unsafe fn send_file(
             break;
         }
     }
+    assert!(sent <= count, "no more is sent than was asked for");
 
     if offset.is_null() {
         os.seek(from, SeekFrom::Start(start + sent as u64))?;
@@ -152,7 +154,7 @@ pub(super) unsafe fn send_file(
     Ok(sent)
 }
 
-/// As many of the next names of a directory as fit, each as a `linux_dirent64`.
+/// As many of the next names of a directory as fit, each as a `linux_dirent64` (getdents64(2)).
 pub(super) fn entries(os: &dyn Os, fd: Fd, room: usize) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
     while let Some((name, status)) = os.next_entry(fd)? {
@@ -190,6 +192,7 @@ pub(super) fn allocate(os: &dyn Os, fd: Fd, mode: c_int, start: u64, count: u64)
     if mode == 0 && end > length { os.resize(fd, end) } else { Ok(()) }
 }
 
+/// fcntl_locking(2).
 pub(super) unsafe fn lock_range(os: &dyn Os, fd: Fd, command: c_int, value: Argument) -> Result {
     // SAFETY: the command takes a `flock`.
     let mut given: flock = unsafe { value.get() }?;

@@ -10,6 +10,7 @@ use crate::os::{At, Clock, Error, Fd, Os, Result, Status};
 /// `malloc` reads these while it holds its locks, and can do without them.
 const HIDDEN: [&str; 2] = ["/proc/sys/vm/overcommit_memory", "/sys/kernel/mm/transparent_hugepage"];
 
+/// openat(2).
 pub(super) fn open_for_closure(os: &dyn Os, at: At<'_>, flags: c_int, mode: u32) -> Result<Fd> {
     if at.1.has_root() && HIDDEN.iter().any(|hidden| at.1.starts_with(hidden)) {
         return Err(Error::Errno(ENOENT));
@@ -41,6 +42,7 @@ pub(super) fn status(os: &dyn Os, at: At<'_>, flags: c_int) -> Result<Status> {
     }
 }
 
+/// readlinkat(2).
 pub(super) unsafe fn read_link(
     os: &dyn Os,
     at: At<'_>,

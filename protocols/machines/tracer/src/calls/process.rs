@@ -11,6 +11,7 @@ use crate::os::{Clock, Error, Os, Result};
 use crate::real::{self, Futex};
 use crate::signals::{self, MASK};
 
+/// gettimeofday(2).
 pub(super) unsafe fn time_of_day(os: &dyn Os, time: Argument, zone: Argument) -> Result {
     let now = os.now(Clock::Wall);
     // SAFETY: each is null, or has room for its type.
@@ -38,6 +39,7 @@ pub(super) unsafe fn affinity(os: &dyn Os, size: usize, set: Argument) -> Result
     }
 }
 
+/// uname(2).
 pub(super) unsafe fn names(os: &dyn Os, out: Argument) -> Result {
     // SAFETY: it has only arrays of bytes, and `out` has room for it.
     unsafe {
@@ -67,7 +69,7 @@ pub(super) fn abort(signal: c_int) -> Result {
     if signal == SIGABRT { signals::abort_within_glibc() } else { Err(no_signals()) }
 }
 
-/// A closure gets no signals, and its handler would keep Ctrl-C from ending the test, or replace the trap.
+/// A closure gets no signals, and its handler would keep Ctrl-C from ending the test, or replace the trap (sigaction(2)).
 pub(super) unsafe fn keep_action(signal: c_int, old: Argument) -> Result {
     match signal {
         SIGINT | SIGTERM | SIGHUP | SIGQUIT | SIGSYS if old.is_null() => Ok(()),
@@ -77,6 +79,7 @@ pub(super) unsafe fn keep_action(signal: c_int, old: Argument) -> Result {
     }
 }
 
+/// sigprocmask(2).
 pub(super) unsafe fn change_mask(how: c_int, new: Argument, old: Argument) -> Result {
     let before = MASK.get();
     // SAFETY: each is a set of signals or null.
@@ -92,6 +95,7 @@ pub(super) unsafe fn change_mask(how: c_int, new: Argument, old: Argument) -> Re
     }
 }
 
+/// nanosleep(2).
 pub(super) unsafe fn sleep(os: &dyn Os, time: Duration, left: Argument) -> Result {
     // SAFETY: `left` is a `timespec` or null.
     unsafe {
@@ -109,6 +113,7 @@ pub(super) unsafe fn sleep(os: &dyn Os, time: Duration, left: Argument) -> Resul
     }
 }
 
+/// futex(2).
 pub(super) unsafe fn futex(os: &dyn Os, arguments: [Argument; 6]) -> Result<usize> {
     let [word, operation, value, ..] = arguments;
     match operation.int() & FUTEX_CMD_MASK {

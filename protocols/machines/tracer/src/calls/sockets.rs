@@ -73,6 +73,7 @@ impl Address {
     }
 }
 
+/// bind(2).
 pub(super) unsafe fn bind(os: &dyn Os, fd: Fd, address: Argument, length: c_int) -> Result {
     if os.is_netlink(fd) {
         return Ok(());
@@ -84,6 +85,7 @@ pub(super) unsafe fn bind(os: &dyn Os, fd: Fd, address: Argument, length: c_int)
     }
 }
 
+/// connect(2).
 pub(super) unsafe fn connect(os: &dyn Os, fd: Fd, address: Argument, length: c_int) -> Result {
     if os.is_netlink(fd) {
         return Ok(());
@@ -95,6 +97,7 @@ pub(super) unsafe fn connect(os: &dyn Os, fd: Fd, address: Argument, length: c_i
     }
 }
 
+/// accept4(2).
 pub(super) unsafe fn accept(
     os: &dyn Os,
     fd: Fd,
@@ -108,6 +111,7 @@ pub(super) unsafe fn accept(
     Ok(accepted)
 }
 
+/// getsockname(2).
 pub(super) unsafe fn put_own_name(
     os: &dyn Os,
     fd: Fd,
@@ -123,6 +127,7 @@ pub(super) unsafe fn put_own_name(
     }
 }
 
+/// getpeername(2).
 pub(super) unsafe fn put_name_of_peer(
     os: &dyn Os,
     fd: Fd,
@@ -230,7 +235,7 @@ pub(super) unsafe fn send(os: &dyn Os, fd: Fd, header: Argument, flags: c_int) -
     }
 }
 
-/// Takes the descriptors of the first control message.
+/// Takes the descriptors of the first control message (unix(7)).
 unsafe fn enclose(os: &dyn Os, control: Argument) -> Result {
     /// `SCM_MAX_FD`.
     const MOST: usize = 253;
@@ -249,7 +254,7 @@ unsafe fn enclose(os: &dyn Os, control: Argument) -> Result {
     }
 }
 
-/// Writes the control message for the descriptors that have arrived.
+/// Writes the control message for the descriptors that have arrived (cmsg(3)).
 unsafe fn put_enclosed(
     os: &dyn Os,
     header: Argument,
