@@ -377,8 +377,16 @@ impl Descriptors for Thread {
     }
 
     fn set_flags(&self, fd: Fd, flags: i32) -> Result {
-        const CHANGEABLE: i32 = O_NONBLOCK | O_APPEND;
+        const CHANGEABLE: i32 = O_NONBLOCK | O_APPEND | O_DIRECT;
         let description = self.description(fd)?;
+        match &description.kind {
+            _ if flags & O_DIRECT == 0 => {}
+            Kind::File(_) => {}
+            Kind::Pipe(end) if end.socket_type.is_none() => {
+                return Err(Refused("but O_DIRECT is not simulated for a pipe".to_owned()));
+            }
+            _ => return Err(Errno(EINVAL)),
+        }
         description.flags.store(description.flags() & !CHANGEABLE | flags & CHANGEABLE, Relaxed);
         Ok(())
     }

@@ -37,6 +37,8 @@ probes![
     file_under_file,
     #[ignore = "needs $ALL_PROBES"]
     file_direct_unaligned,
+    #[ignore = "needs $ALL_PROBES"]
+    file_direct_switched,
     file_ofd_lock,
     file_ofd_ranges,
     file_sparse_gigabyte,
@@ -274,6 +276,19 @@ fn file_direct_unaligned(dir: &Path) -> io::Result<impl Debug> {
     written.err().ok_or_else(|| {
         io::Error::other("the file system does not enforce the alignment of O_DIRECT")
     })
+}
+
+/// A store turns the flag off for the last bytes of a file.
+fn file_direct_switched(dir: &Path) -> io::Result<impl Debug> {
+    file_direct_unaligned(dir)?;
+    let mut file = open(&dir.join("file"))?;
+    let mut results = Vec::new();
+    for flags in [libc::O_DIRECT, 0] {
+        // SAFETY: the command takes a number.
+        check(unsafe { libc::fcntl(file.as_raw_fd(), libc::F_SETFL, flags) })?;
+        results.push(file.write(b"abc"));
+    }
+    Ok(results)
 }
 
 fn file_ofd_lock(dir: &Path) -> io::Result<impl Debug> {
