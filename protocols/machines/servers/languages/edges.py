@@ -218,11 +218,34 @@ def listed() -> None:
         print("listed", local == f"0100007F:{own.getsockname()[1]:04X}", state, is_named)
 
 
+def asynchronous(folder: str) -> None:
+    setup, destroy, get_events, submit = 206, 207, 208, 209
+    read, write, sync = 0, 1, 2
+    file, counter = os.open(f"{folder}/aio", os.O_RDWR | os.O_CREAT), os.eventfd(0)
+    context, event, no_time = ctypes.c_ulong(), (ctypes.c_long * 4)(), (ctypes.c_long * 2)()
+
+    def call(number: int, *arguments: object) -> object:
+        return checked(LIBC.syscall(number, *(ctypes.c_long(it) if isinstance(it, int) else it for it in arguments)))
+
+    print("setup", call(setup, 0, ctypes.byref(context)), call(setup, 4, ctypes.byref(context)))
+    for command, fd, text, offset in [(write, file, b"abc", 2), (sync, file, b"", 0), (read, file, b"......", 1), (9, file, b"", 0), (write, 999, b"x", 0)]:
+        data = ctypes.create_string_buffer(text)
+        fields = (7, 0, 0, command, 0, fd, ctypes.addressof(data) if text else 0, len(text), offset, 0, 1, counter)
+        block = ctypes.create_string_buffer(struct.pack("QIIHhIQQqQII", *fields))
+        submitted = call(submit, context, 1, ctypes.byref(ctypes.c_void_p(ctypes.addressof(block))))
+        print("submit", submitted)
+        if submitted == 1:
+            print("result", os.eventfd_read(counter), call(get_events, context, 1, 1, event, None), event[0], event[2], data.raw)
+    print("none", call(get_events, context, 1, 1, event, no_time), call(get_events, context, 2, 1, event, no_time))
+    print("destroy", call(destroy, context), call(destroy, context))
+
+
 with tempfile.TemporaryDirectory() as scratch:
     # A process with threads should not fork, so this comes first.
     deadlock(scratch)
     files(scratch)
     unix_sockets(scratch)
+    asynchronous(scratch)
 ports()
 connects()
 streams()

@@ -250,6 +250,7 @@ impl Programs for Thread {
     }
 
     fn note_missing(&self, feature: &'static str) {
+        tell(|| Act::Other(format!("is told that Linux lacks {feature}, which is not simulated")));
         self.machine().system().seen().missing_features.insert(feature);
     }
 }

@@ -37,6 +37,7 @@ mod exec;
 mod children;
 mod alarms;
 mod segments;
+mod aio;
 mod robust;
 mod inheritance;
 mod instructions;

@@ -38,10 +38,19 @@ pub(super) unsafe fn write(
     flags: c_int,
 ) -> Result<usize> {
     // SAFETY: the buffers can be read.
-    let bytes = unsafe { buffers.gather() }?;
+    write_bytes(os, fd, &unsafe { buffers.gather() }?, offset, flags)
+}
+
+pub(crate) fn write_bytes(
+    os: &dyn Os,
+    fd: Fd,
+    bytes: &[u8],
+    offset: Option<u64>,
+    flags: c_int,
+) -> Result<usize> {
     let count = match offset {
-        Some(offset) => os.write_at(fd, &bytes, offset)?,
-        None => os.write(fd, &bytes)?,
+        Some(offset) => os.write_at(fd, bytes, offset)?,
+        None => os.write(fd, bytes)?,
     };
     assert!(count <= bytes.len(), "a write takes no more than it is given");
 

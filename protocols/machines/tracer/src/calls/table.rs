@@ -92,7 +92,6 @@ pub const TABLE: &[Section] = table! { (os, thread, all)
         SYS_ppoll: (first: Pointer, count: usize, timeout: Timeout), Full, any => descriptors::poll(os, first, count, timeout);
         SYS_pselect6: (), Full, program => thread.select(all, Unit::Nanos);
         SYS_io_uring_setup: (), Absent("`ENOSYS`, with a note."), program => thread.lacks("io_uring_setup");
-        SYS_io_setup: (), Absent("`ENOSYS`, with a note."), program => thread.lacks("io_setup");
         SYS_inotify_init1: (), Absent("`ENOSYS`, with a note."), program => thread.lacks("inotify_init1");
     }
 
@@ -105,6 +104,12 @@ pub const TABLE: &[Section] = table! { (os, thread, all)
             any => files::read(os, fd, &Buffers::new(first, count as usize)?, files::place(offset, flags)?);
         SYS_pwritev2: (fd: Fd, first: Pointer, count: c_int, offset: Pointer, high: usize, flags: c_int), Partly("As for `preadv2`."),
             any => files::write(os, fd, &Buffers::new(first, count as usize)?, files::place(offset, flags)?, flags);
+        SYS_io_setup: (capacity: u32, out: Pointer), Partly("A context takes any number of requests."), program => thread.create_context(capacity, out);
+        SYS_io_submit: (context: usize, count: usize, first: usize), Partly("A sync, or a request under `O_DIRECT`, is made when its result is taken, and its file must be open until then. `IOCB_CMD_POLL` is refused."),
+            program => thread.submit(context, count, first);
+        SYS_io_getevents: (context: usize, fewest: usize, most: usize, out: Pointer, timeout: Timeout), Full, program => thread.take_results(context, [fewest, most], out, timeout);
+        SYS_io_destroy: (context: usize), Full, program => thread.destroy_context(context);
+        SYS_io_cancel: (), Absent("`EINVAL`, as for any request on a file."), program => fails(EINVAL);
         SYS_lseek: (fd: Fd, offset: Pointer, whence: c_int), Partly("A file shows no hole but the one at its end."), any => files::seek(os, fd, offset, whence);
         SYS_ftruncate: (fd: Fd, length: Offset), Full, any => os.resize(fd, length);
         SYS_fallocate: (fd: Fd, mode: c_int, start: Offset, count: Offset), Partly("It reserves room and punches holes. Other modes fail with `EOPNOTSUPP`."), any => files::allocate(os, fd, mode, start, count);

@@ -76,6 +76,7 @@ impl Thread {
             || !self.os.wants_copy()
             || !self.is_alone()
             || self.shares_memory()
+            || !lock(&self.process.contexts).is_empty()
         {
             return false;
         }

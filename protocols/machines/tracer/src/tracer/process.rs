@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, Weak};
 
 use libc::c_int;
 
+use super::aio::Contexts;
 use super::child::Child;
 use super::frozen::Copied;
 use super::lock;
@@ -70,6 +71,7 @@ pub(super) struct Process {
     pub(super) threads: Mutex<BTreeMap<u32, Member>>,
     pub(super) signals: Mutex<Signals>,
     pub(super) state: Mutex<State>,
+    pub(super) contexts: Mutex<Contexts>,
 }
 
 /// A thread, as the others see it.
@@ -93,6 +95,7 @@ impl Process {
             threads: Mutex::default(),
             signals: Mutex::new(signals),
             state: Mutex::new(State::Running),
+            contexts: Mutex::default(),
         });
         os.set_real(Arc::<Self>::downgrade(&process));
 
