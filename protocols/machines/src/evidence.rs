@@ -14,6 +14,7 @@ pub(crate) struct Counts {
     pub(crate) restarts: u64,
     pub(crate) broadcasts: u64,
     pub(crate) early_writes: u64,
+    pub(crate) early_calls: u64,
     /// The calm phases of single clients that ended with a success.
     pub(crate) recovered: u64,
 }
@@ -49,6 +50,7 @@ impl System {
         (evidence.hung, evidence.restarts) = (counts.hung, counts.restarts);
         (evidence.broadcasts, evidence.early_writes) = (counts.broadcasts, counts.early_writes);
         (evidence.calls, evidence.contents) = (self.work.calls_of_run(), run.contents.value());
+        evidence.early_calls = counts.early_calls;
         evidence.calm_phases = counts.recovered + u64::from(run.unrecovered.is_some());
         for (error, kind) in Injected::KINDS {
             evidence.injected.insert(kind, run.injected.contains(&error).into());

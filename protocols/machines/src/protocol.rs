@@ -113,6 +113,10 @@ impl Hosted {
         self.machine.lock().set_clocks(self.now, self.machine.system().dated(ctx.wall_clock()));
 
         let sleep = self.run_tasks(ctx.me(), passed, input);
+        if ctx.config().start_up.is_some_and(|time| self.now < Time::ZERO + time) {
+            let system = self.machine.system();
+            system.run().counts.early_calls = system.work.calls_of_run();
+        }
         let resend = self.flush(ctx);
         let next = sleep
             .and_then(|sleep| self.now.checked_add(span(sleep)))

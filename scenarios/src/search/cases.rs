@@ -123,10 +123,10 @@ impl<'a> Swarm<'a> {
     }
 
     /// Takes note of the run of the case with this number.
-    pub(super) fn learn(&self, number: u64, outcome: &Outcome, evidence: &Evidence, work: u64) {
+    pub(super) fn learn(&self, number: u64, outcome: &Outcome, evidence: &Evidence) {
         let (base, turn) = self.base_of(number);
         if base.is_of_machines() {
-            base.learn(turn, outcome, evidence, work);
+            base.learn(turn, outcome, evidence);
         }
     }
 

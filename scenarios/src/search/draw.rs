@@ -24,6 +24,9 @@ const BATCH: u64 = 32;
 /// The most events of one run, at a cost of one each. Short runs that need more have run away.
 const LONGEST_RUN: u64 = 400_000;
 
+/// One boot of a real program can take a quarter of that, as RabbitMQ's does, and a storm has many.
+const LONGEST_RUN_OF_PROGRAMS: u64 = 10 * LONGEST_RUN;
+
 /// A budget below so many events is spread over at least so many runs. It would otherwise go to the idle ends of a few.
 const SMALL_BUDGET: u64 = 20_000;
 const FEWEST_RUNS: u64 = 50;
@@ -122,7 +125,8 @@ impl Search<'_> {
                 _ => (budget.work.saturating_sub(tally.work) / tally.work_of(2).max(1))
                     .clamp(2, BATCH),
             };
-            return (count.min(budget.cases - tally.cases) as usize, LONGEST_RUN);
+            let most = if self.has_own_processes() { LONGEST_RUN_OF_PROGRAMS } else { LONGEST_RUN };
+            return (count.min(budget.cases - tally.cases) as usize, most);
         }
 
         // Even if every run of the batch reaches its limit, the budget of events holds.
@@ -241,8 +245,8 @@ impl Search<'_> {
             let programs = run.case.point.simulation.programs();
             let evidence = programs.map_or_else(|| observer.ran(), |it| it.last_evidence());
             let number = tally.next;
-            let work = tally.spend(run.events, self.event_cost(), evidence.calls);
-            self.swarm.learn(number, &run.outcome, &evidence, work);
+            tally.spend(run.events, self.event_cost(), evidence.calls);
+            self.swarm.learn(number, &run.outcome, &evidence);
             tally.add(&run.case, &run.outcome, &self.swarm);
             tally.add_faults(&run.case, &run.outcome, evidence);
             if let Some(text) = &run.known {

@@ -31,13 +31,16 @@ const FIRST_TOUR: u64 = 2;
 /// The short cases come in blocks of so many, one for each of their kinds.
 const BLOCK: u64 = 4;
 
-/// The episodes of a storm, and the operations of an episode. More operations would each cost less, but a search would
-/// then try fewer faults: with 64, it takes about twice as long to find most defects of `benches/hunt`.
-const USUAL_STORM: (usize, u64) = (10, 16);
-const LIGHT_STORM: (usize, u64) = (4, 8);
+/// The operations of an episode. More would each cost less, but a search would then try fewer faults: with 64, it
+/// takes about twice as long to find most defects of `benches/hunt`.
+const OPERATIONS_OF_AN_EPISODE: u64 = 16;
 
-/// A cluster whose blackout takes more work than this gets light storms, or its budget would pay for only a few.
-const HEAVY_BLACKOUT: u64 = 20_000_000;
+/// A longer storm would leave too few others, each of which draws its own kinds, and would be slow to shrink.
+const FEWEST_EPISODES: u64 = 10;
+const MOST_EPISODES: u64 = 30;
+
+/// The episodes of a storm make so many system calls for each one of its boot.
+const CALLS_AFTER_THE_BOOT: u64 = 4;
 
 /// Each host gets a client that reads and one that writes, up to so many in all.
 const MOST_CLIENTS: u32 = 10;
@@ -52,7 +55,19 @@ pub(super) struct Learned {
     pub(super) disk_events: AtomicU64,
     early_writes: AtomicU64,
     pub(super) has_broadcasts: AtomicBool,
-    is_heavy: AtomicBool,
+    /// The system calls of the tours, within their start-ups and after those.
+    calls_of_boots: AtomicU64,
+    calls_of_episodes: AtomicU64,
+}
+
+impl Learned {
+    /// How many episodes a storm needs to be worth its boot. The tours have had one for each of so many kinds.
+    fn episodes_of_a_storm(&self, kinds: usize) -> usize {
+        let of_boot = self.calls_of_boots.load(Relaxed) / TOURS as u64;
+        let of_episode = self.calls_of_episodes.load(Relaxed) / kinds.max(TOURS) as u64;
+        let needed = (of_boot * CALLS_AFTER_THE_BOOT).checked_div(of_episode).unwrap_or(0);
+        needed.clamp(FEWEST_EPISODES, MOST_EPISODES) as usize
+    }
 }
 
 /// How many disk events a run of machines has had. Their first mark counts those, and any others are goals of their programs.
@@ -61,12 +76,15 @@ pub(super) fn disk_events(outcome: &Outcome) -> u64 {
 }
 
 impl Base<'_> {
-    pub(super) fn learn(&self, turn: u64, outcome: &Outcome, evidence: &Evidence, work: u64) {
-        let Learned { disk_events: events, early_writes, has_broadcasts, is_heavy } = &self.learned;
-        events.fetch_max(disk_events(outcome), Relaxed);
-        early_writes.fetch_max(evidence.early_writes, Relaxed);
-        has_broadcasts.fetch_or(evidence.broadcasts > 0, Relaxed);
-        is_heavy.fetch_or(self.place(turn) == BLACKOUTS[0] && work > HEAVY_BLACKOUT, Relaxed);
+    pub(super) fn learn(&self, turn: u64, outcome: &Outcome, evidence: &Evidence) {
+        let learned = &self.learned;
+        learned.disk_events.fetch_max(disk_events(outcome), Relaxed);
+        learned.early_writes.fetch_max(evidence.early_writes, Relaxed);
+        learned.has_broadcasts.fetch_or(evidence.broadcasts > 0, Relaxed);
+        if matches!(self.style_of_machines(turn, false), Style::Tour(_)) {
+            learned.calls_of_boots.fetch_add(evidence.early_calls, Relaxed);
+            learned.calls_of_episodes.fetch_add(evidence.calls - evidence.early_calls, Relaxed);
+        }
     }
 
     /// Whether faults can come before the first operation.
@@ -96,15 +114,15 @@ impl Base<'_> {
     pub(super) fn of_machines(&self, style: Style, dice: &mut Dice) -> Drawn {
         let (mut document, mut paths) = (self.document.clone(), Vec::new());
         let (simulation, has_own_load) = (self.point.simulation.as_ref(), !self.can_be_shortened());
-        let is_heavy = self.learned.is_heavy.load(Relaxed);
-        let (count, size) = if is_heavy { LIGHT_STORM } else { USUAL_STORM };
         let window =
             if has_own_load { self.own_window() } else { [Duration::ZERO, Duration::LONGEST] };
         let stage = Stage { window, ..self.stage(simulation) };
 
         let mut storm = match style {
             Style::Tour(number) => stage.tour(number, dice),
-            Style::Episodes => stage.episodes(count, dice),
+            Style::Episodes => {
+                stage.episodes(self.learned.episodes_of_a_storm(stage.main_kinds().len()), dice)
+            }
             _ => {
                 if !has_own_load {
                     self.shorten(&mut document, &mut paths, false, Style::Swarm, dice);
@@ -122,7 +140,7 @@ impl Base<'_> {
 
         let span = storm.episodes.last().expect("a storm has an episode").end;
         if !has_own_load {
-            self.draw_load(&mut document, &mut paths, &storm.episodes, size, dice);
+            self.draw_load(&mut document, &mut paths, &storm.episodes, dice);
             // Each fault is short, so no timeout has doubled for long.
             document[key::LIVENESS_TIMEOUT.path] = time(self.patience * 2);
             document[key::LINGER.path] = time(simulation.setup().linger.min(self.timeout));
@@ -174,7 +192,6 @@ impl Base<'_> {
         document: &mut Json,
         paths: &mut Vec<String>,
         episodes: &[Stretch],
-        size: u64,
         dice: &mut Dice,
     ) {
         let simulation = self.point.simulation.as_ref();
@@ -190,12 +207,33 @@ impl Base<'_> {
             hosts.clear();
         }
 
-        let mut operations = Clients { count, hosts }.operations(episodes, size, dice);
+        let mut operations =
+            Clients { count, hosts }.operations(episodes, OPERATIONS_OF_AN_EPISODE, dice);
         operations.iter_mut().for_each(|operation| operation.at = operation.at + self.start_up);
         operations
             .truncate(simulation.workload().requests.map_or(usize::MAX, |most| most as usize));
         let load = document[key::WORKLOAD.path].as_object_mut().expect("a load is a table");
         load.retain(|key, _| !DRAWN.contains(&key.as_str()));
         set(document, key::OPERATIONS.path, json!(operations));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Learned;
+
+    #[test]
+    fn a_storm_is_long_in_proportion_to_its_boot() {
+        // Two tours, with ten episodes of 1,000 calls in all.
+        let episodes = |calls_of_boot: u64| {
+            let learned = Learned {
+                calls_of_boots: (2 * calls_of_boot).into(),
+                calls_of_episodes: 10_000.into(),
+                ..Learned::default()
+            };
+            learned.episodes_of_a_storm(10)
+        };
+        assert_eq!([0, 2_000, 4_000, 6_000, 90_000].map(episodes), [10, 10, 16, 24, 30]);
+        assert_eq!(Learned::default().episodes_of_a_storm(0), 10);
     }
 }

@@ -155,14 +155,11 @@ impl Tally {
     }
 
     /// Charges a case. One without events costs something too, or a protocol that refuses all would be searched for ever.
-    /// Returns its work.
-    pub(super) fn spend(&mut self, events: u64, event_cost: u64, calls: u64) -> u64 {
-        let work = cost(events, event_cost) + calls * CALL;
+    pub(super) fn spend(&mut self, events: u64, event_cost: u64, calls: u64) {
         self.next = self.next.wrapping_add(1);
         self.cases += 1;
         self.events += events.max(1);
-        self.work += work;
-        work
+        self.work += cost(events, event_cost) + calls * CALL;
     }
 
     pub(super) fn add_faults(&mut self, case: &DrawnCase, outcome: &Outcome, evidence: Evidence) {

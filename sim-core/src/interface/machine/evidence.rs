@@ -19,6 +19,8 @@ pub struct Evidence {
     pub calm_phases: u64,
     /// The system calls of programs. Unlike real time, their number is the same on a busy machine.
     pub calls: u64,
+    /// Those of them that were made during the start-up.
+    pub early_calls: u64,
     /// How often a node sent data to several others at once.
     pub broadcasts: u64,
     /// The writes and syncs during the start-up.
@@ -87,6 +89,7 @@ impl Evidence {
         self.restarts += later.restarts;
         self.calm_phases += later.calm_phases;
         self.calls += later.calls;
+        self.early_calls += later.early_calls;
         self.broadcasts += later.broadcasts;
         self.early_writes += later.early_writes;
         for (kind, runs) in later.injected {
