@@ -28,6 +28,7 @@ use super::gather::SweepResult;
 use super::manifest::{Ending, Manifest};
 use super::screen::{self, Screen, sweep::Details};
 use super::summary;
+use super::threads::{dispensable, interruption};
 use crate::runs::precision::{Adaptive, Attained};
 
 /// A sweep whose runs were gathered.
@@ -69,7 +70,7 @@ pub(crate) fn conclude(
     terminal: &mut Terminal,
 ) -> Result<Judged, Error> {
     let Finished { plan, recipe: plan_file, folder, gathered: result, jobs } = *finished;
-    let stopped = super::threads::interruption();
+    let stopped = interruption();
     let cases = pool(jobs)?.install(|| open_cases::run(plan, &result.folds, &stopped));
     let mut findings = Findings::seeking(plan.whole(), &result.folds, &cases, &[]);
     findings.caveats.splice(0..0, caveat::of_versions(&plan_file.engines));
@@ -118,7 +119,7 @@ pub(crate) fn conclude(
     };
     let events = result.failures.events_each();
     let store = FailureStore { plan, folder, shrinks, events, jobs };
-    let kept = result.failures.keep(&store, terminal);
+    let kept = dispensable(|| result.failures.keep(&store, terminal));
     if format == Format::Json {
         let mut document = json!(manifest);
         document["failures"] = failures::json(&kept);
@@ -262,7 +263,8 @@ impl Judged {
             return Ok(());
         }
         let (threads, planned) = (pool(self.jobs)?, self.planned.take());
-        let (rendered, page) = threads.install(|| super::report::write(dir, planned, &[]))?;
+        let write = || threads.install(|| super::report::write(dir, planned, &[]));
+        let (rendered, page) = dispensable(write)?;
         if let Some(document) = &mut self.document {
             document["figures"] = rendered.figures.iter().map(|figure| json!(figure.svg)).collect();
             document["page"] = json!(page);

@@ -170,6 +170,9 @@ impl FailureStore<'_> {
                 .note(&format!("run {run} has no trace: this version runs its seed differently"));
             return None;
         }
+        if point.simulation.programs().is_some() {
+            terminal.note(&format!("  repeating run {run} for its trace and its logs"));
+        }
         let made = fs::create_dir_all(&dir).map_err(Error::io("create", &dir));
         let written = made
             .and_then(|()| write(scenario, point, failure.seed, &trace, &dir.join("diagram.mmd")));

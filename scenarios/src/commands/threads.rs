@@ -50,6 +50,16 @@ pub(super) fn interruption() -> Arc<AtomicBool> {
     flag
 }
 
+/// Calls `work`, during which the first Ctrl-C or request to end already ends the process. That suits what only adds to
+/// stored results, since it may repeat a slow run.
+pub(super) fn dispensable<T>(work: impl FnOnce() -> T) -> T {
+    let ends_at_once = interruption();
+    ends_at_once.store(true, Ordering::Relaxed);
+    let result = work();
+    ends_at_once.store(false, Ordering::Relaxed);
+    result
+}
+
 /// Whether whoever started the process had it ignore a signal, as `nohup` does. Linux tells; elsewhere a
 /// handler takes the place.
 fn is_ignored(signal: i32) -> bool {
