@@ -46,3 +46,34 @@ fn traced_difference(point: &Point, first: &Outcome) -> Option<String> {
     let [one, other] = [one, other].map(|trace| divergence::sentence(&trace, event, place));
     Some(format!("two runs of seed {seed} differ first in event {event}:\n  {one}\n  {other}"))
 }
+
+#[cfg(all(test, target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
+mod tests {
+    use records::guard::counted;
+    use sim_core::progress::Probe;
+
+    use crate::load::scenario::{Overrides, load};
+
+    #[test]
+    fn a_repetition_that_is_cut_short_leaves_the_evidence_of_its_run() {
+        let text = "[[machine]]\nname = 'm'\ncommand = '/bin/sleep 999'\n\
+                    [client]\nworkload = 'own'\ncommands.run = '/bin/true'\n";
+        let file = std::env::temp_dir().join(format!("synod-cut-{}.toml", std::process::id()));
+        std::fs::write(&file, text).unwrap();
+        let loaded = load(&[file.display().to_string()], &Overrides::default(), false);
+        std::fs::remove_file(file).unwrap();
+
+        let (scenarios, _) = loaded.unwrap();
+        let simulation = &scenarios[0].points[0].simulation;
+        let programs = simulation.programs().unwrap();
+        programs.admit().unwrap();
+        counted(simulation.as_ref(), 0);
+        let succeeded = programs.last_evidence().succeeded;
+
+        let probe = Probe::default();
+        probe.cancel();
+        assert!(probe.watch(|| counted(simulation.as_ref(), 0)).is_none());
+        assert!(succeeded > 0);
+        assert_eq!(programs.last_evidence().succeeded, succeeded);
+    }
+}

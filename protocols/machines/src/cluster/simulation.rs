@@ -324,7 +324,10 @@ impl Machines {
             for doubt in &mut evidence.doubts {
                 doubt.first = secrets::masked(&doubt.first);
             }
-            *lock(&self.last_evidence) = evidence;
+            // The repetition of a run may be cut short, and must then leave what the run itself has shown.
+            if !system.run().is_cancelled() {
+                *lock(&self.last_evidence) = evidence;
+            }
             if outcome.verdict > Verdict::Inconclusive {
                 lock(&self.remains).get_or_insert(system);
             }
