@@ -90,6 +90,35 @@ fn the_default_search_finds_that_zookeeper_loses_writes_without_its_syncs() {
     desk.says("test cluster.toml vars.force_sync=no --max-time 4m", 10, "no_lost_write");
 }
 
+/// A pass needs each host to accept a write and to return it, so the cluster has formed.
+fn serves(folder: &str, names: &[&str], until: &str) {
+    let desk = Desk::new(&format!("machines-{folder}"));
+    copy(&desk, folder, names);
+    let load = format!("workload.until={until} rate=10/s --seeds 0..1 --verify=0% --no-figures");
+    desk.says(&format!("cluster.toml {load}"), 0, "PASS: safety and liveness held");
+}
+
+/// It listens on loopback and on its own address, with one port.
+#[test]
+#[ignore = "long: needs MinIO"]
+fn a_cluster_of_minio_serves_at_its_default_address() {
+    serves("minio", &["cluster.toml"], "6s");
+}
+
+/// The script looks for its own rsync in the list of sockets.
+#[test]
+#[ignore = "long: needs MariaDB and Galera"]
+fn a_cluster_of_galera_serves_after_a_transfer_of_its_state() {
+    serves("galera", &["cluster.toml"], "21s");
+}
+
+/// The launcher finds its home by a symbolic link.
+#[test]
+#[ignore = "long: needs RabbitMQ"]
+fn a_cluster_of_rabbitmq_serves_from_its_packaged_launcher() {
+    serves("rabbitmq", &["cluster.toml", "client.py"], "42s");
+}
+
 #[test]
 fn a_mistake_in_a_file_of_machines_quotes_its_line() {
     for (right, wrong, words) in [
