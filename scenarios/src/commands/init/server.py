@@ -21,12 +21,17 @@ def load() -> str:
 
 
 def store(value: str) -> None:
-    with open("value.new", "w") as file:
-        file.write(value)
-    sync("value.new")
-    os.rename("value.new", "value")
-    # Remove this line, and the test finds a power failure that undoes the rename.
-    sync(".")
+    try:
+        with open("value.new", "w") as file:
+            file.write(value)
+        sync("value.new")
+        os.rename("value.new", "value")
+        # Remove this line, and the test finds a power failure that undoes the rename.
+        sync(".")
+    except OSError as error:
+        # A read could now return a value that is not on the disk.
+        print("cannot store:", error)
+        os._exit(1)
 
 
 class Handler(socketserver.StreamRequestHandler):
