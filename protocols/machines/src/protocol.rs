@@ -34,7 +34,7 @@ use crate::machine::{Machine, Output, Packet};
 use crate::moments::Sends;
 use crate::operations::Operations;
 use crate::problem::{Asked, Note, Tested};
-use crate::runtime::{Input, Runtime};
+use crate::runtime::{self, Input, Runtime};
 use crate::supervisor::Cause;
 use crate::system::System;
 use crate::{Line, span};
@@ -112,8 +112,12 @@ impl Hosted {
         self.machine.system().run().show_time(self.now);
         self.machine.lock().set_clocks(self.now, self.machine.system().dated(ctx.wall_clock()));
 
+        let is_early = is_in_start_up(ctx);
+        if !is_early {
+            runtime::end_boot();
+        }
         let sleep = self.run_tasks(ctx.me(), passed, input);
-        if ctx.config().start_up.is_some_and(|time| self.now < Time::ZERO + time) {
+        if is_early {
             let system = self.machine.system();
             system.run().counts.early_calls = system.work.calls_of_run();
         }
@@ -219,8 +223,7 @@ impl Hosted {
     /// does not shift the numbers of the others.
     fn announce(&self, event: ProtocolEvent, ctx: &mut Context<'_, Self>) {
         let mut run = self.machine.system().run();
-        run.has_started_up |=
-            ctx.config().start_up.is_none_or(|time| ctx.elapsed() >= Time::ZERO + time);
+        run.has_started_up |= !is_in_start_up(ctx);
         if run.has_started_up {
             run.counts.broadcasts += u64::from(event == ProtocolEvent::Broadcast);
             ctx.announce(event);
@@ -281,6 +284,10 @@ impl Hosted {
             self.announce(ACKNOWLEDGED, ctx);
         }
     }
+}
+
+fn is_in_start_up(ctx: &Context<'_, Hosted>) -> bool {
+    ctx.config().start_up.is_some_and(|time| ctx.elapsed() < Time::ZERO + time)
 }
 
 const fn real(span: Duration) -> std::time::Duration {
@@ -423,7 +430,13 @@ impl Protocol for Hosted {
             MachineEvent::Begins(fault) => self.set_fault(fault, true, ctx),
             MachineEvent::Ends(fault) => self.set_fault(fault, false, ctx),
             MachineEvent::Wiped => self.is_wiped = true,
-            MachineEvent::FirstFault => self.machine.system().run().has_faults = true,
+            MachineEvent::FirstFault => {
+                self.machine.system().run().has_faults = true;
+                // A fault may come before any step.
+                if !is_in_start_up(ctx) {
+                    runtime::end_boot();
+                }
+            }
             MachineEvent::Calm if ctx.config().calm_phase && makes_operations(ctx.me()) => {
                 self.begin_calm(ctx);
             }

@@ -86,6 +86,15 @@ pub(crate) fn spawn(_task: impl Future<Output = ()> + 'static) {
 
 type Launch = fn(&Machine, &Program) -> io::Result<Box<dyn Runtime>>;
 
+/// How a run shares the boot of its cluster.
+#[derive(Clone, Copy)]
+pub(crate) struct Sharing {
+    /// The same for runs that probably boot alike.
+    pub(crate) key: u64,
+    /// Whether it keeps its own boot if it finds none.
+    pub(crate) records: bool,
+}
+
 /// What runs real programs.
 pub(crate) struct Tracer {
     /// Tries whether one can be launched.
@@ -93,6 +102,8 @@ pub(crate) struct Tracer {
     pub(crate) boot: Launch,
     /// The same from one of the starts that runs share.
     pub(crate) boot_warm: fn(&Machine, &Program, u64) -> io::Result<Box<dyn Runtime>>,
+    pub(crate) share_boot: fn(Sharing, &mut dyn FnMut()) -> bool,
+    pub(crate) end_boot: fn(),
     pub(crate) kill_all: fn(),
     /// Makes the stops of programs cheap, until its result is dropped.
     pub(crate) share_traps: fn() -> Box<dyn Any>,
@@ -140,6 +151,24 @@ pub(crate) fn execute(
         Some(variant) => (tracer.boot_warm)(machine, program, variant),
         None => (tracer.boot)(machine, program),
     })
+}
+
+/// Makes a run, perhaps several times, of which the last counts. Returns whether that has gone on from an earlier boot.
+pub(crate) fn share_boot(sharing: Option<Sharing>, run: &mut dyn FnMut()) -> bool {
+    match TRACER.zip(sharing) {
+        Some((tracer, sharing)) => (tracer.share_boot)(sharing, run),
+        None => {
+            run();
+            false
+        }
+    }
+}
+
+/// Marks the moment from which runs with the same boot may differ.
+pub(crate) fn end_boot() {
+    if let Some(tracer) = TRACER {
+        (tracer.end_boot)();
+    }
 }
 
 /// Ends the programs of a search that no longer answers.

@@ -121,6 +121,8 @@ pub(crate) struct Run {
     pub(crate) file_steps: StepCounts,
     pub(crate) has_faults: bool,
     pub(crate) has_started_up: bool,
+    /// Whether it has gone on from a copy of the boot of an earlier run.
+    pub(crate) is_from_copy: bool,
     /// Whether the end of some process has failed it. Its programs then stand still.
     pub(crate) has_failed: bool,
     /// The disks of the machines that have no power.

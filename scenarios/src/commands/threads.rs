@@ -53,6 +53,7 @@ pub(super) fn interruption() -> Arc<AtomicBool> {
 /// Calls `work`, during which the first Ctrl-C or request to end already ends the process. That suits what only adds to
 /// stored results, since it may repeat a slow run.
 pub(super) fn dispensable<T>(work: impl FnOnce() -> T) -> T {
+    // A signal that finds this flag set counts as the second one.
     let ends_at_once = interruption();
     ends_at_once.store(true, Ordering::Relaxed);
     let result = work();

@@ -228,6 +228,8 @@ impl<'a> Swarm<'a> {
             seeds.get(number % seeds.len())
         } else if way == AS_WRITTEN && !base.expected.is_empty() && round < seeds.len() {
             seeds.get(round)
+        } else if let Some(first) = base.turn_of_boot(turn, style) {
+            first.wrapping_mul(count).wrapping_add(at as u64)
         } else {
             number
         };

@@ -1,6 +1,6 @@
 //! Checks that a run repeats.
 
-use records::guard::{counted, guarded, shielded};
+use records::guard::{guarded, shielded};
 use sim_core::outcome::Outcome;
 
 use super::Search;
@@ -16,9 +16,10 @@ impl Search<'_> {
         // Traces are made only once something differs. They take ten times as long as a run of a model.
         let repeats = || match point.simulation.programs() {
             Some(programs) => {
-                let contents = programs.last_evidence().contents;
-                counted(point.simulation.as_ref(), first.seed).0.fingerprint == first.fingerprint
-                    && programs.last_evidence().contents == contents
+                shielded(|| programs.repeat(first.seed)).is_ok_and(|(again, evidence)| {
+                    again.fingerprint == first.fingerprint
+                        && evidence.contents == programs.last_evidence().contents
+                })
             }
             // A fingerprint omits the contents of messages, which a test has to compare.
             None if self.request.test.is_some() => false,
@@ -48,32 +49,4 @@ fn traced_difference(point: &Point, first: &Outcome) -> Option<String> {
 }
 
 #[cfg(all(test, target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
-mod tests {
-    use records::guard::counted;
-    use sim_core::progress::Probe;
-
-    use crate::load::scenario::{Overrides, load};
-
-    #[test]
-    fn a_repetition_that_is_cut_short_leaves_the_evidence_of_its_run() {
-        let text = "[[machine]]\nname = 'm'\ncommand = '/bin/sleep 999'\n\
-                    [client]\nworkload = 'own'\ncommands.run = '/bin/true'\n";
-        let file = std::env::temp_dir().join(format!("synod-cut-{}.toml", std::process::id()));
-        std::fs::write(&file, text).unwrap();
-        let loaded = load(&[file.display().to_string()], &Overrides::default(), false);
-        std::fs::remove_file(file).unwrap();
-
-        let (scenarios, _) = loaded.unwrap();
-        let simulation = &scenarios[0].points[0].simulation;
-        let programs = simulation.programs().unwrap();
-        programs.admit().unwrap();
-        counted(simulation.as_ref(), 0);
-        let succeeded = programs.last_evidence().succeeded;
-
-        let probe = Probe::default();
-        probe.cancel();
-        assert!(probe.watch(|| counted(simulation.as_ref(), 0)).is_none());
-        assert!(succeeded > 0);
-        assert_eq!(programs.last_evidence().succeeded, succeeded);
-    }
-}
+mod tests;

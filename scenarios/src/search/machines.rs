@@ -45,6 +45,10 @@ const CALLS_AFTER_THE_BOOT: u64 = 4;
 /// Each host gets a client that reads and one that writes, up to so many in all.
 const MOST_CLIENTS: u32 = 10;
 
+/// In each block of so many cases, the tours and storms have the seeds of the first two, and so can share two boots. With
+/// more, a search would see too few first leaders, and too few of the ways in which a disk loses what was not synced.
+const CASES_OF_TWO_BOOTS: u64 = 16;
+
 const STORM: &str = "drawn episodes of faults and load";
 pub(super) const FIRST_BOOT: &str = "drawn faults in the first boot";
 
@@ -110,8 +114,17 @@ impl Base<'_> {
         (place < short * BLOCK).then_some(round * short * BLOCK + place)
     }
 
+    /// The turn whose seed a case has in order to share its boot, unless it boots alone.
+    pub(super) fn turn_of_boot(&self, turn: u64, style: Style) -> Option<u64> {
+        let shares = matches!(style, Style::Tour(_) | Style::Episodes)
+            && self.point.simulation.programs().is_some_and(|it| it.shares_boots());
+        let place = self.place(turn);
+        let first = place - place % CASES_OF_TWO_BOOTS + FIRST_TOUR + place % 2;
+        shares.then(|| self.first_turn.wrapping_add(first))
+    }
+
     /// A tour, a storm, or a case with faults in the first boot.
-    pub(super) fn of_machines(&self, style: Style, dice: &mut Dice) -> Drawn {
+    pub(super) fn of_machines(&self, turn: u64, style: Style, dice: &mut Dice) -> Drawn {
         let (mut document, mut paths) = (self.document.clone(), Vec::new());
         let (simulation, has_own_load) = (self.point.simulation.as_ref(), !self.can_be_shortened());
         let window =
@@ -130,13 +143,15 @@ impl Base<'_> {
                 let events = self.learned.early_writes.load(Relaxed);
                 let stage = Stage { window: [Duration::ZERO, self.timeout], ..stage };
                 self.add_faults(&mut document, stage.first_boot(self.start_up, events, dice));
-                self.draw_conditions(&mut document, &mut paths, dice);
+                self.draw_conditions(&mut document, &mut paths, None, dice);
                 return Drawn { document, way: FIRST_BOOT, paths, window: None };
             }
         };
         storm.faults.iter_mut().for_each(|fault| self.postpone(fault, &["at", "since", "until"]));
         self.add_faults(&mut document, storm.faults);
-        self.draw_conditions(&mut document, &mut paths, dice);
+        // Stalls change the boot, so one of the two has them.
+        let has_stalls = self.turn_of_boot(turn, style).map(|first| self.place(first) % 2 == 1);
+        self.draw_conditions(&mut document, &mut paths, has_stalls, dice);
 
         let span = storm.episodes.last().expect("a storm has an episode").end;
         if !has_own_load {
@@ -163,6 +178,7 @@ impl Base<'_> {
         &self,
         document: &mut Json,
         paths: &mut Vec<String>,
+        has_stalls: Option<bool>,
         dice: &mut Dice,
     ) {
         let stage = self.stage(self.point.simulation.as_ref());
@@ -175,7 +191,9 @@ impl Base<'_> {
             (
                 key::STALLS.path,
                 json!(true),
-                is_of_file && stage.allows(FaultKind::Pause) && dice.one_in(2),
+                is_of_file
+                    && stage.allows(FaultKind::Pause)
+                    && has_stalls.unwrap_or_else(|| dice.one_in(2)),
             ),
             // No crash can come during a sync that takes no time.
             (key::SYNC.path, json!("100us"), is_instant),

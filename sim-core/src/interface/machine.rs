@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 pub use self::evidence::{Doubt, Evidence, Goal};
 use self::incident::Incident;
 pub use self::line::{Act, DiskLoss, FileCall, Line, Segment, Stage};
+use crate::results::outcome::Outcome;
 use crate::values::id::NodeId;
 use crate::values::time::Time;
 
@@ -80,6 +81,12 @@ pub trait Programs: Send + Sync {
 
     /// Returns what its last [counted run](crate::simulation::Simulation::run_counted) has shown.
     fn last_evidence(&self) -> Evidence;
+
+    /// Repeats a counted run with a boot of its own.
+    fn repeat(&self, seed: u64) -> (Outcome, Evidence);
+
+    /// Returns whether counted runs with the same seed can go on from a copy of one boot.
+    fn shares_boots(&self) -> bool;
 
     /// Repeats a run that fails, and returns the lines that may explain it beyond its story.
     fn diagnose(&self, seed: u64) -> Vec<String>;

@@ -116,7 +116,7 @@ pub(super) struct Keys {
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) stalls: bool,
-    /// Whether runs share the first start of each program, up to its first effect; by default they do.
+    /// Whether runs share boots of the cluster and first starts of programs; by default they do.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
     pub(super) snapshot: Option<bool>,

@@ -42,6 +42,7 @@ use crate::job::Requests;
 use crate::job::ledger::{self, BUDGET, DEADLINE, EFFECTS, RESULT};
 use crate::protocol::{DISK, GRACE};
 use crate::real_files::RealFiles;
+use crate::runtime::Sharing;
 use crate::{Hosted, System, lock, problem, real_files, runtime, strictness};
 
 /// An event with its system calls takes about so many times as long as an event of Raft.
@@ -186,6 +187,19 @@ fn build(
     }))
 }
 
+/// Why a run is made, which decides whether it boots.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    /// It may go on from a kept boot, and keeps its own for later cases.
+    Search,
+    /// It may go on from a kept boot. The next run probably has another seed.
+    Outcome,
+    /// It boots, so that a comparison covers the boot and the copy too.
+    Repetition,
+    /// It boots, and makes the lines of a story.
+    Story,
+}
+
 struct Machines {
     inner: Box<dyn Simulation>,
     cluster: Arc<Cluster>,
@@ -262,14 +276,29 @@ impl Machines {
         Ok(Arc::new(system))
     }
 
+    /// How a run shares its boot, if it can.
+    fn sharing(&self, seed: u64, purpose: Purpose) -> Option<Sharing> {
+        let keys = &self.cluster.keys;
+        let is_early =
+            |spec: &FaultSpec| matches!(spec.when, When::At(at) if at.min < keys.start_up);
+        let shares = matches!(purpose, Purpose::Search | Purpose::Outcome)
+            && self.shares_boots()
+            && !self.inner.setup().faults.iter().any(is_early);
+        let clients = self.cluster.client_programs().len();
+        shares.then(|| Sharing {
+            key: Digest::of(&(self.identity(), seed, clients, keys.stalls)),
+            records: purpose == Purpose::Search,
+        })
+    }
+
     /// Makes a run. Also returns its system, which has what the run has left.
     fn around<T: Default>(
         &self,
         seed: u64,
-        has_logs: bool,
-        run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
+        purpose: Purpose,
+        run: impl FnMut(&dyn Simulation) -> (Outcome, T),
     ) -> (Outcome, T, Option<Arc<System>>) {
-        let (mut outcome, more, system) = self.unmasked(seed, has_logs, run);
+        let (mut outcome, more, system) = self.unmasked(seed, purpose, run);
         secrets::mask_outcome(&mut outcome);
         (outcome, more, system)
     }
@@ -278,14 +307,23 @@ impl Machines {
     fn unmasked<T: Default>(
         &self,
         seed: u64,
-        has_logs: bool,
-        run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
+        purpose: Purpose,
+        mut run: impl FnMut(&dyn Simulation) -> (Outcome, T),
     ) -> (Outcome, T, Option<Arc<System>>) {
-        let system = match self.system(has_logs) {
-            Ok(system) => system,
+        // The first system prepares the disks, whose programs are no part of a boot.
+        let new_system = || self.system(purpose == Purpose::Story);
+        let (mut first, mut last) = (Some(new_system()), None);
+        let mut attempt = || {
+            last = Some(first.take().unwrap_or_else(new_system).map(|system| {
+                (system.enter(|| runtime::without_closures(|| run(&*self.inner))), system)
+            }));
+        };
+        let is_from_copy = runtime::share_boot(self.sharing(seed, purpose), &mut attempt);
+        let ((mut outcome, more), system) = match last.expect("a run is made at least once") {
+            Ok(made) => made,
             Err(reason) => return (Outcome::panicked(seed, reason), T::default(), None),
         };
-        let (mut outcome, more) = system.enter(|| runtime::without_closures(|| run(&*self.inner)));
+        system.run().is_from_copy = is_from_copy;
         self.amend(&mut outcome, &system);
 
         lock(&self.files_read).extend(files_of(&system, RealFiles::inputs));
@@ -304,35 +342,32 @@ impl Machines {
     fn made<T: Default>(
         &self,
         seed: u64,
-        has_logs: bool,
-        run: impl FnOnce(&dyn Simulation) -> (Outcome, T),
+        purpose: Purpose,
+        run: impl FnMut(&dyn Simulation) -> (Outcome, T),
     ) -> (Outcome, T) {
-        let (outcome, more, _) = self.around(seed, has_logs, run);
+        let (outcome, more, _) = self.around(seed, purpose, run);
         (outcome, more)
     }
 
-    /// Makes a run, and keeps the evidence that a search asks for. Also returns the number of its events.
-    fn run_in_search(&self, seed: u64) -> (Outcome, u64) {
-        let (outcome, events, system) = self.around(seed, false, |inner| {
+    /// Makes a run. Also returns the number of its events, and the evidence that a search asks for.
+    fn with_evidence(&self, seed: u64, purpose: Purpose) -> (Outcome, u64, Evidence) {
+        let (outcome, events, system) = self.around(seed, purpose, |inner| {
             let observed = inner.observe(seed, Watch::Work);
             (observed.outcome, observed.events)
         });
-        if let Some(system) = system {
-            let mut evidence = self.cluster.evidence(&system, &outcome);
-            evidence.real_files = files_of(&system, RealFiles::names);
-            evidence.notes = evidence.notes.iter().map(|note| secrets::masked(note)).collect();
-            for doubt in &mut evidence.doubts {
-                doubt.first = secrets::masked(&doubt.first);
-            }
-            // The repetition of a run may be cut short, and must then leave what the run itself has shown.
-            if !system.run().is_cancelled() {
-                *lock(&self.last_evidence) = evidence;
-            }
-            if outcome.verdict > Verdict::Inconclusive {
-                lock(&self.remains).get_or_insert(system);
-            }
+        let Some(system) = system else { return (outcome, events, Evidence::default()) };
+
+        let mut evidence = self.cluster.evidence(&system, &outcome);
+        evidence.is_from_copy = system.run().is_from_copy;
+        evidence.real_files = files_of(&system, RealFiles::names);
+        evidence.notes = evidence.notes.iter().map(|note| secrets::masked(note)).collect();
+        for doubt in &mut evidence.doubts {
+            doubt.first = secrets::masked(&doubt.first);
         }
-        (outcome, events)
+        if outcome.verdict > Verdict::Inconclusive {
+            lock(&self.remains).get_or_insert(system);
+        }
+        (outcome, events, evidence)
     }
 
     /// Adds what the kernel cannot know.
@@ -456,8 +491,19 @@ impl Programs for Machines {
         lock(&self.last_evidence).clone()
     }
 
+    fn repeat(&self, seed: u64) -> (Outcome, Evidence) {
+        let (outcome, _, evidence) = self.with_evidence(seed, Purpose::Repetition);
+        (outcome, evidence)
+    }
+
+    fn shares_boots(&self) -> bool {
+        let keys = &self.cluster.keys;
+        keys.snapshot != Some(false) && !keys.start_up.is_zero() && !self.has_job()
+    }
+
     fn diagnose(&self, seed: u64) -> Vec<String> {
-        let (outcome, (), Some(system)) = self.around(seed, true, |inner| (inner.run(seed), ()))
+        let (outcome, (), Some(system)) =
+            self.around(seed, Purpose::Story, |inner| (inner.run(seed), ()))
         else {
             return Vec::new();
         };
@@ -482,7 +528,8 @@ impl Programs for Machines {
 
     fn export(&self, seed: u64, folder: &Path) -> std::io::Result<()> {
         let kept = lock(&self.remains).take_if(|system| system.run().seed == seed);
-        let system = kept.or_else(|| self.around(seed, false, |inner| (inner.run(seed), ())).2);
+        let system =
+            kept.or_else(|| self.around(seed, Purpose::Outcome, |inner| (inner.run(seed), ())).2);
         system.map_or(Ok(()), |system| export::write(&system, folder))
     }
 
@@ -506,7 +553,7 @@ impl Programs for Machines {
 
     fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<Incident>> {
         let requests = self.requests.get_or_init(|| {
-            let (_, (), system) = self.around(0, false, |inner| (inner.run(0), ()));
+            let (_, (), system) = self.around(0, Purpose::Outcome, |inner| (inner.run(0), ()));
             system.map(|system| system.run().job.requests.clone()).unwrap_or_default()
         });
         let drawn = self.cluster.job.as_ref()?.draw(number, requests, only);
@@ -517,29 +564,32 @@ impl Programs for Machines {
 impl Simulation for Machines {
     fn observe(&self, seed: u64, watch: Watch<'_>) -> Observed {
         match watch {
-            Watch::Outcome => self.made(seed, false, |inner| (inner.run(seed), ())).0.into(),
+            Watch::Outcome => {
+                self.made(seed, Purpose::Outcome, |inner| (inner.run(seed), ())).0.into()
+            }
             Watch::Work | Watch::Milestones => {
-                let (outcome, events) = self.run_in_search(seed);
+                let (outcome, events, evidence) = self.with_evidence(seed, Purpose::Search);
+                *lock(&self.last_evidence) = evidence;
                 Observed { events, ..outcome.into() }
             }
             Watch::Contents => {
-                let (outcome, contents) = self.made(seed, false, |inner| {
+                let (outcome, contents) = self.made(seed, Purpose::Repetition, |inner| {
                     let observed = inner.observe(seed, Watch::Contents);
                     (observed.outcome, observed.contents)
                 });
                 Observed { contents, ..outcome.into() }
             }
             Watch::Stream(sink) => {
-                let (outcome, trace) = self.made(seed, true, |inner| {
-                    let observed =
-                        inner.observe(seed, Watch::Stream(&mut Masking(sink, cite_operations)));
+                let (outcome, trace) = self.made(seed, Purpose::Story, |inner| {
+                    let observed = inner
+                        .observe(seed, Watch::Stream(&mut Masking(&mut *sink, cite_operations)));
                     (observed.outcome, observed.trace)
                 });
                 Observed { trace, ..outcome.into() }
             }
             // Machines have no report.
             Watch::Trace | Watch::Report | Watch::Sections => {
-                let (outcome, mut trace) = self.made(seed, true, |inner| {
+                let (outcome, mut trace) = self.made(seed, Purpose::Story, |inner| {
                     let (outcome, mut trace) = inner.trace(seed);
                     trace.steps.iter_mut().for_each(cite_operations);
                     (outcome, trace)

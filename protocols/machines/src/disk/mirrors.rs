@@ -19,10 +19,13 @@ const PART: u64 = 16 * PAGE;
 /// Finds the next bytes of a real file that are no hole.
 type DataFrom = fn(&File, u64) -> Option<Range<u64>>;
 
+/// Makes a comparison of a copy with its file, unless a recorded boot has the result.
+type Compare = fn(&dyn Fn(DataFrom) -> Vec<Change>) -> Vec<Change>;
+
 pub(crate) struct Mirror {
     pub(crate) file: File,
     /// `None` while no mapping can change it.
-    pub(crate) data_from: Option<DataFrom>,
+    pub(crate) compare: Option<Compare>,
 }
 
 impl Disk {
@@ -33,7 +36,7 @@ impl Disk {
         create: fn() -> io::Result<File>,
     ) -> io::Result<&mut Mirror> {
         if let std::collections::btree_map::Entry::Vacant(place) = self.mirrors.entry(inode) {
-            place.insert(Mirror { file: create()?, data_from: None });
+            place.insert(Mirror { file: create()?, compare: None });
             self.refill_mirror(inode);
         }
         Ok(self.mirrors.get_mut(&inode).expect("it was just made"))
@@ -76,9 +79,21 @@ impl Disk {
     }
 
     fn stores(&self, inode: Inode, bytes: Range<u64>) -> Vec<Change> {
-        let Some(Mirror { file, data_from: Some(data_from) }) = self.mirrors.get(&inode) else {
-            return Vec::new();
-        };
+        match self.mirrors.get(&inode) {
+            Some(Mirror { file, compare: Some(compare) }) => {
+                compare(&|data_from| self.differences(inode, file, bytes.clone(), data_from))
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn differences(
+        &self,
+        inode: Inode,
+        file: &File,
+        bytes: Range<u64>,
+        data_from: DataFrom,
+    ) -> Vec<Change> {
         let contents = self.image.contents(inode);
         let end =
             bytes.end.checked_next_multiple_of(PAGE).unwrap_or(u64::MAX).min(contents.length());

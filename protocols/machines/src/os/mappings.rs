@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::os::fd::AsRawFd as _;
 use std::os::unix::fs::MetadataExt as _;
 
-use synod_tracer::{Fd, Mapping, Result, data_from, memory_file};
+use synod_tracer::{Fd, Mapping, Result, ask, data_from, shared_file};
 
 use super::threads::Thread;
 use crate::disk::Inode;
@@ -15,9 +15,9 @@ impl Thread {
     /// The real descriptor of the copy of a file.
     pub(super) fn mirror_of(&self, inode: Inode, gets_stores: bool) -> Result<Fd> {
         let disk = &mut self.machine().lock().disk;
-        let mirror = disk.mirror(inode, memory_file)?;
+        let mirror = disk.mirror(inode, shared_file)?;
         if gets_stores {
-            mirror.data_from = Some(data_from);
+            mirror.compare = Some(|compare| ask("stores", Vec::new(), || compare(data_from)));
         }
         Ok(mirror.file.as_raw_fd())
     }

@@ -44,5 +44,7 @@ mod segments;
 pub(super) mod traced;
 #[cfg(target_arch = "x86_64")]
 mod warm;
+#[cfg(target_arch = "x86_64")]
+mod boots;
 #[cfg(feature = "closures")]
 pub(super) mod threaded;

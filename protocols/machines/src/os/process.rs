@@ -105,8 +105,7 @@ impl Process {
 
     /// One of the files in which Linux tells of the real process, where that repeats.
     pub(super) fn real_text(&self, name: &str) -> String {
-        let read =
-            |real: Arc<dyn RealProcess>| std::fs::read(format!("/proc/{}/{name}", real.id()));
+        let read = |real: Arc<dyn RealProcess>| synod_tracer::read_proc(real.id(), name);
         String::from_utf8_lossy(&self.real().and_then(|it| read(it).ok()).unwrap_or_default())
             .into_owned()
     }

@@ -29,6 +29,8 @@ pub(crate) const TRACER: Tracer = Tracer {
     check,
     boot,
     boot_warm: super::warm::boot,
+    share_boot: super::boots::share,
+    end_boot: super::boots::end_boot,
     kill_all: Traced::kill_all,
     share_traps: || Box::new(OwnTraps::begin()),
 };

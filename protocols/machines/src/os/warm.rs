@@ -59,7 +59,7 @@ pub(super) fn boot(
     STARTS.with_borrow_mut(|all| {
         let start = match all.iter().position(|(own, _)| *own == key) {
             Some(place) => all.remove(place).1,
-            None => warm_up(machine, program, variant)?,
+            None => synod_tracer::off_tape(|| warm_up(machine, program, variant))?,
         };
         let executed = match &start {
             Some(Start { frozen, moment, real_files }) => {

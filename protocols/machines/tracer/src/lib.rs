@@ -20,6 +20,8 @@ mod real;
 #[cfg(target_arch = "x86_64")]
 mod context;
 mod turns;
+#[cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "only the tracer records"))]
+mod tape;
 mod memory;
 mod maps;
 mod argument;
@@ -42,8 +44,9 @@ pub use self::os::{
 };
 pub use self::processes::{Executable, Processes, RealProcess, Relatives, Segment, Signal};
 pub use self::real::{Futex, data_from, memory_file};
+pub use self::tape::{ask, off_tape, read_proc, shared_file};
 #[cfg(target_arch = "x86_64")]
-pub use self::tracer::{Frozen, Traced, own_traps::OwnTraps};
+pub use self::tracer::{Boot, Booted, Booting, Frozen, Traced, own_traps::OwnTraps};
 pub use self::trap::can_trap;
 pub use self::turns::{Turn, abandon_thread};
 

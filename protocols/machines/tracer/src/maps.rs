@@ -24,8 +24,13 @@ impl Mapping {
     /// # Errors
     /// If `/proc` is not mounted.
     pub fn all(process: u32) -> io::Result<Vec<Self>> {
-        let bytes = std::fs::read(format!("/proc/{process}/maps"))?;
+        let bytes = crate::tape::read_proc(process, "maps")?;
         Ok(String::from_utf8_lossy(&bytes).lines().filter_map(Self::parse).collect())
+    }
+
+    /// Whether its file is [one in memory](crate::memory_file).
+    pub fn is_in_memory(&self) -> bool {
+        self.name.starts_with("/memfd:")
     }
 
     /// `None` if the line has another form.

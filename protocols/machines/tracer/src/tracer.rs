@@ -15,6 +15,8 @@
 //! | signals | the simulation decides when one is delivered | `signals`, `masks` |
 //! | a loop that waits without a call | it is put to sleep once a round changes nothing | `spinning` |
 //!
+//! A cluster boots once for several runs: `boot` keeps its processes, and [`tape`] what they have answered.
+//!
 //! It leaves out the following:
 //!
 //! - No thread is preempted between two calls, so a data race there is not found.
@@ -51,6 +53,9 @@ mod facts;
 mod select;
 mod calls;
 mod frozen;
+mod original;
+mod shared_memory;
+mod boot;
 
 use std::ffi::OsString;
 use std::io;
@@ -59,6 +64,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use self::affinity::Pinned;
 pub(crate) use self::alarms::Unit;
+pub use self::boot::{Boot, Booted, Booting};
 pub use self::frozen::Frozen;
 pub(crate) use self::identity::Id;
 use self::launch::Launched;
@@ -66,6 +72,7 @@ use self::process::{Process, Tree};
 use self::spawn::Invocation;
 pub(crate) use self::thread::Thread;
 use crate::os::{Os, Result};
+use crate::tape;
 
 /// A process and all that descend from it. Dropping it kills those, so their simulated threads must have returned before.
 pub struct Traced {
@@ -103,7 +110,10 @@ impl Traced {
             }
             result => result,
         }?;
-        let executable = std::fs::read_link(format!("/proc/{}/exe", first.child.id()))?;
+        let id = first.child.id();
+        let read = || std::fs::read_link(format!("/proc/{}/exe", tape::real_id(id))).ok();
+        let executable = tape::ask((id, "exe"), None, read);
+        let executable = executable.ok_or_else(|| io::Error::other("/proc does not show it"))?;
         Ok((Self { tree, first: Some(first), _pinned: pinned }, executable))
     }
 

@@ -27,6 +27,8 @@ pub struct Evidence {
     pub early_writes: u64,
     /// The digest of all that the machines of one run have sent and reported.
     pub contents: u64,
+    /// Whether one run has gone on from a copy of an earlier boot. That depends on the threads, so no report has it.
+    pub is_from_copy: bool,
     /// For each kind of fault that has an effect only if a call returns its error, the runs in which one did.
     pub injected: BTreeMap<&'static str, u64>,
     /// What weakens a pass.

@@ -105,7 +105,7 @@ pub const TABLE: &[Section] = table! { (os, thread, all)
         SYS_pwritev2: (fd: Fd, first: Pointer, count: c_int, offset: Pointer, high: usize, flags: c_int), Partly("As for `preadv2`."),
             any => files::write(os, fd, &Buffers::new(first, count as usize)?, files::place(offset, flags)?, flags);
         SYS_io_setup: (capacity: u32, out: Pointer), Partly("A context takes any number of requests."), program => thread.create_context(capacity, out);
-        SYS_io_submit: (context: usize, count: usize, first: usize), Partly("A sync, or a request under `O_DIRECT`, is made when its result is taken, and its file must be open until then. `IOCB_CMD_POLL` is refused."),
+        SYS_io_submit: (context: usize, count: usize, first: usize), Partly("A sync, or a request under `O_DIRECT`, is made when its result is taken, and its file must be open until then. Its `eventfd` is signalled at once. `IOCB_CMD_POLL` is refused."),
             program => thread.submit(context, count, first);
         SYS_io_getevents: (context: usize, fewest: usize, most: usize, out: Pointer, timeout: Timeout), Full, program => thread.take_results(context, [fewest, most], out, timeout);
         SYS_io_destroy: (context: usize), Full, program => thread.destroy_context(context);

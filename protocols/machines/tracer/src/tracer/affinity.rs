@@ -8,7 +8,7 @@ use std::mem;
 use std::rc::{Rc, Weak};
 use std::sync::Mutex;
 
-use libc::cpu_set_t;
+use libc::{cpu_set_t, pid_t};
 
 thread_local!(static CURRENT: RefCell<Weak<Cores>> = const { RefCell::new(Weak::new()) });
 
@@ -34,8 +34,11 @@ impl Pinned {
         Self { cores }
     }
 
-    pub(super) fn cores(&self) -> Option<cpu_set_t> {
-        self.cores.core.map(|_| self.cores.chosen)
+    /// Moves a real thread to this core, so that its copies start there. The tracer may have moved since it has made that.
+    pub(super) fn attract(&self, thread: pid_t) {
+        if self.cores.core.is_some() {
+            confine(thread, &self.cores.chosen);
+        }
     }
 }
 
@@ -56,7 +59,7 @@ impl Cores {
                 libc::CPU_SET(core, &mut chosen);
                 taken.push(core);
             }
-            confine(&chosen);
+            confine(0, &chosen);
             Self { core, chosen, before }
         }
     }
@@ -68,12 +71,12 @@ impl Drop for Cores {
         if let Some(place) = taken.iter().position(|core| Some(*core) == self.core) {
             taken.swap_remove(place);
         }
-        confine(&self.before);
+        confine(0, &self.before);
     }
 }
 
-/// A failure costs only time.
-fn confine(cores: &cpu_set_t) {
+/// 0 is the caller. A failure costs only time.
+fn confine(thread: pid_t, cores: &cpu_set_t) {
     // SAFETY: the size is that of the set.
-    unsafe { libc::sched_setaffinity(0, size_of::<cpu_set_t>(), cores) };
+    unsafe { libc::sched_setaffinity(thread, size_of::<cpu_set_t>(), cores) };
 }

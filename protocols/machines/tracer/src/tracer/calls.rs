@@ -10,6 +10,7 @@ use crate::argument::Argument;
 use crate::calls::{self, name};
 use crate::os::Error::{Errno, Real, Refused};
 use crate::os::{Clock, Fd, Result};
+use crate::tape;
 
 impl Thread {
     /// Handles the call at which the thread has stopped.
@@ -150,11 +151,17 @@ impl Thread {
             return Err(Errno(ENOMEM));
         }
         let real = self.os.mappable(fd.int(), access.int(), flags.int())?;
-        let path = format!("/proc/{}/fd/{real}\0", std::process::id());
-        self.tracee.write(SCRATCH, path.as_bytes())?;
-
         // Only a simulated file can be open for writing, so no real one is lent for that.
         let mode = self.os.flags(fd.int())? & O_ACCMODE;
+
+        // The real descriptor differs between runs.
+        let question = (self.tracee.thread, arguments.map(|it| it.0), mode);
+        tape::ask(question, Err(Errno(ESRCH)), || self.map_real(real, mode, arguments))
+    }
+
+    fn map_real(&self, real: Fd, mode: c_int, arguments: [Argument; 6]) -> Result<usize> {
+        let path = format!("/proc/{}/fd/{real}\0", std::process::id());
+        self.tracee.write(SCRATCH, path.as_bytes())?;
         let lent = self.tracee.call(SYS_open, &[SCRATCH, mode as usize]);
         let lent = lent.map_err(|_| {
             Refused("but it cannot open the test's descriptors in /proc".to_owned())

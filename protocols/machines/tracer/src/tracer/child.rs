@@ -10,6 +10,7 @@ use libc::{__WALL, EINTR, SIGKILL, WIFSTOPPED, c_int, pid_t};
 
 use super::lock;
 use crate::current::errno;
+use crate::tape;
 
 /// Those that have not been reaped, and whose numbers therefore belong to no other process.
 static UNREAPED: Mutex<BTreeSet<pid_t>> = Mutex::new(BTreeSet::new());
@@ -17,9 +18,21 @@ static UNREAPED: Mutex<BTreeSet<pid_t>> = Mutex::new(BTreeSet::new());
 pub(super) struct Child(pid_t);
 
 impl Child {
-    pub(super) fn new(id: pid_t) -> Self {
-        lock(&UNREAPED).insert(id);
+    /// `real` may be from a tape.
+    pub(super) fn new(real: pid_t) -> Self {
+        tape::tell("child", || _ = lock(&UNREAPED).insert(real));
+        let id = tape::alias(real);
+        if tape::is_alias(id) {
+            tape::with_session(|session| session.processes.insert(id, false));
+        }
         Self(id)
+    }
+
+    /// Notes that it was made by `vfork`.
+    pub(super) fn use_memory_of_parent(&self) {
+        if tape::is_alias(self.0) {
+            tape::with_session(|session| session.processes.insert(self.0, true));
+        }
     }
 
     pub(super) const fn id(&self) -> pid_t {
@@ -27,7 +40,11 @@ impl Child {
     }
 
     pub(super) fn kill(&self) {
-        kill(self.0);
+        if tape::with_session(|session| session.processes.remove(&self.0)).flatten().is_some() {
+            tape::tell((self.0, SIGKILL), || {});
+        }
+        // An alias on a tape stands for no real process.
+        kill(tape::real_id(self.0));
     }
 }
 

@@ -13,6 +13,7 @@ use super::{launch, lock};
 use crate::argument::{Argument, registers};
 use crate::os::Error::{Errno, Refused};
 use crate::os::Result;
+use crate::tape;
 
 /// The flags of `clone` that a new process may have. The lowest byte is the signal for its parent.
 const OF_PROCESS: c_int = CLONE_VM
@@ -54,7 +55,7 @@ impl Thread {
 
     fn start_thread(&self, arguments: [Argument; 6]) -> Result<usize> {
         let real_id = self.tracee.call(SYS_clone, &arguments.map(|it| it.0))?;
-        let mut tracee = Tracee::new(self.tracee.process, real_id as pid_t)?;
+        let mut tracee = Tracee::new(self.tracee.process, tape::alias(real_id as pid_t))?;
         tracee.registers.rip = self.tracee.registers.rip;
         tracee.store();
 
@@ -95,6 +96,9 @@ pub(super) fn copy_process(
     let real_flags = flags as c_int & (CLONE_VM | CLONE_SETTLS) | CLONE_PARENT;
     let id = original.call(SYS_clone, &[real_flags as usize, stack, 0, 0, locals])?;
     let child = Child::new(id as pid_t);
+    if real_flags & CLONE_VM != 0 {
+        child.use_memory_of_parent();
+    }
     let mut tracee = Tracee::new(child.id(), child.id())?;
 
     // A wait for its threads names its group. Timers are not inherited.

@@ -14,7 +14,7 @@ use super::process::{Process, Tree};
 use super::signals::Signals;
 use super::thread::Thread;
 use super::tracee::{SYSCALL, Tracee};
-use super::vdso::{SCRATCH, VARIABLES};
+use super::vdso::VARIABLES;
 use super::{Traced, fork, lock};
 use crate::maps::Mapping;
 use crate::os::{Os, Result};
@@ -130,12 +130,7 @@ impl Frozen {
     /// If the real machine has no room for another process.
     pub fn thaw(&self, os: &dyn Os) -> Result<Traced> {
         let (pinned, Copied { tracee, signals, words, cycles, .. }) = (Pinned::new(), &self.copied);
-        // The tracer may have moved to another core since. A failure costs only time.
-        if let Some(cores) = pinned.cores() {
-            tracee.write(SCRATCH, &[cores])?;
-            _ = tracee.call(SYS_sched_setaffinity, &[0, size_of::<cpu_set_t>(), SCRATCH]);
-        }
-
+        pinned.attract(tracee.thread);
         let (child, tracee) = copy(tracee)?;
         self.tree.cycles.store(*cycles, Relaxed);
         let process = Process::new(&self.tree, child, signals.of_child(), os);

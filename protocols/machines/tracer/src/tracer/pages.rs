@@ -8,6 +8,7 @@ use std::os::unix::fs::FileExt as _;
 use super::tracee::Tracee;
 use super::vdso::PAGE;
 use crate::maps::Mapping;
+use crate::tape;
 
 /// The table of pages is read for so many at a time.
 const PAGES_AT_ONCE: usize = 1 << 14;
@@ -18,25 +19,32 @@ const IS_USED: u64 = 0b11 << 62;
 /// Whether some processes together use more than so many bytes.
 pub(super) fn exceed(processes: &[u32], limit: u64) -> bool {
     // The first sum counts a shared page for each process that has it. The second is exact, but takes long to read.
-    processes.iter().map(resident_bytes).sum::<u64>() > limit
-        && (processes.len() == 1 || processes.iter().map(proportional_bytes).sum::<u64>() > limit)
+    tape::ask((processes, limit), false, || {
+        processes.iter().map(resident_bytes).sum::<u64>() > limit
+            && (processes.len() == 1
+                || processes.iter().map(proportional_bytes).sum::<u64>() > limit)
+    })
+}
+
+fn text_of(process: u32, name: &str) -> String {
+    String::from_utf8_lossy(&tape::read_proc(process, name).unwrap_or_default()).into_owned()
 }
 
 /// 0 if Linux does not tell.
 fn resident_bytes(process: &u32) -> u64 {
-    let counts = std::fs::read_to_string(format!("/proc/{process}/statm")).unwrap_or_default();
+    let counts = text_of(*process, "statm");
     counts.split(' ').nth(1).and_then(|pages| pages.parse().ok()).unwrap_or(0) * PAGE as u64
 }
 
 fn proportional_bytes(process: &u32) -> u64 {
-    let sums = std::fs::read_to_string(format!("/proc/{process}/smaps_rollup")).unwrap_or_default();
+    let sums = text_of(*process, "smaps_rollup");
     let mut words = sums.split_whitespace().skip_while(|word| *word != "Pss:");
     words.nth(1).and_then(|kibibytes| kibibytes.parse().ok()).unwrap_or(0) << 10
 }
 
 /// All that a process can have written, in parts with their addresses.
 pub(super) fn written(tracee: &Tracee) -> io::Result<Vec<(usize, Vec<u8>)>> {
-    let table = File::open(format!("/proc/{}/pagemap", tracee.process))?;
+    let table = File::open(format!("/proc/{}/pagemap", tape::real_id(tracee.process)))?;
     let mut parts = Vec::new();
     for mapping in Mapping::all(tracee.process as u32)? {
         if mapping.access.contains('w') {

@@ -240,7 +240,7 @@ impl Thread {
         if matches!(info[CAUSE], SI_TKILL | SI_USER) {
             info = info_of(signals.cause(signal));
             // SAFETY: that is the size of what the request reads.
-            unsafe { self.tracee.request(PTRACE_SETSIGINFO, 0, info.as_ptr() as usize) };
+            unsafe { self.tracee.put(PTRACE_SETSIGINFO, &info) };
         } else if signal == SIGSEGV
             && std::mem::take(&mut signals.may_have_lost_handler)
             && let Some(action) = signals.actions.get(&SIGSEGV)

@@ -17,12 +17,13 @@ use super::facts::STACK_BYTES;
 use super::signals::bit;
 use crate::argument::registers;
 use crate::current::errno;
-use crate::real;
+use crate::{real, tape};
 
 /// The stack of the new process until it executes.
 const OWN_STACK_BYTES: usize = 64 << 10;
 
 /// The arguments of `execve`.
+#[derive(Hash)]
 pub(super) struct Invocation<'a> {
     pub(super) path: &'a Path,
     /// The first is the name of the program.
@@ -70,6 +71,11 @@ pub(super) fn spawn(invocation: &Invocation<'_>, streams: [&File; 3]) -> io::Res
         "Rust keeps the standard streams open"
     );
 
+    let id = tape::ask(invocation, Err(ESRCH), || create(&mut plan));
+    id.map(Child::new).map_err(io::Error::from_raw_os_error)
+}
+
+fn create(plan: &mut Plan) -> Result<pid_t, c_int> {
     let mut stack = vec![0_u128; OWN_STACK_BYTES / size_of::<u128>()];
     // No handler of the test may run in the new process. Until that is confined, only the stops of ptrace may come.
     let before = replace_mask(!bit(SIGTRAP));
@@ -79,13 +85,19 @@ pub(super) fn spawn(invocation: &Invocation<'_>, streams: [&File; 3]) -> io::Res
             begin,
             stack.as_mut_ptr_range().end.cast(),
             CLONE_VM | CLONE_VFORK | SIGCHLD,
-            (&raw mut plan).cast(),
+            (&raw mut *plan).cast(),
         )
     };
-    let child = if id == -1 { Err(io::Error::last_os_error()) } else { Ok(Child::new(id)) };
+    let error = errno();
     replace_mask(before);
 
-    if plan.error == 0 { child } else { Err(io::Error::from_raw_os_error(plan.error)) }
+    if id == -1 {
+        return Err(error);
+    } else if plan.error != 0 {
+        Child::new(id).kill();
+        return Err(plan.error);
+    }
+    Ok(id)
 }
 
 fn replace_mask(new: u64) -> u64 {

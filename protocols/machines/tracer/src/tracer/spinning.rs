@@ -10,7 +10,7 @@
 
 use std::mem;
 
-use libc::{PTRACE_GETFPREGS, SIGTRAP, user_fpregs_struct, user_regs_struct};
+use libc::{PTRACE_GETFPREGS, SIGKILL, SIGTRAP, user_fpregs_struct, user_regs_struct};
 
 use super::pages;
 use super::signals::bit;
@@ -39,6 +39,7 @@ const POPF: u8 = 0x9d;
 
 type Registers = [u64; size_of::<user_regs_struct>() / size_of::<u64>()];
 
+#[derive(Clone, Copy)]
 pub(super) enum Probe {
     /// It is at the start of a cycle of so many instructions.
     Spins(usize),
@@ -77,12 +78,14 @@ impl Plan {
 }
 
 pub(super) fn probe(tracee: &mut Tracee, vdso: &Vdso, plan: Plan) -> Probe {
-    // Each step ends with this signal. Linux would reset its handler if it were blocked.
-    let mask = tracee.mask();
-    tracee.set_mask(mask & !bit(SIGTRAP));
-    let result = find_cycle(tracee, vdso, plan);
-    tracee.set_mask(mask);
-    result.map_or_else(|other| other, Probe::Spins)
+    tracee.advance("probe", Probe::Stopped(Stop::Dead(SIGKILL)), |tracee| {
+        // Each step ends with this signal. Linux would reset its handler if it were blocked.
+        let mask = tracee.mask();
+        tracee.set_mask(mask & !bit(SIGTRAP));
+        let result = find_cycle(tracee, vdso, plan);
+        tracee.set_mask(mask);
+        result.map_or_else(|other| other, Probe::Spins)
+    })
 }
 
 fn find_cycle(tracee: &mut Tracee, vdso: &Vdso, plan: Plan) -> Result<usize, Probe> {

@@ -13,6 +13,7 @@ use super::spinning::{self, Plan, Probe};
 use super::tracee::{Stop, TICK, Tracee};
 use super::{lock, pages};
 use crate::os::{Ending, Os, Result};
+use crate::tape;
 
 /// A thread that spins sleeps ever longer, from about the time of its free reads of the clock.
 const SHORTEST_NAP: Duration = Duration::from_micros(25);
@@ -81,7 +82,12 @@ impl Thread {
                 nap: SHORTEST_NAP,
                 loop_steps: None,
             };
-            Box::new(move || thread.serve())
+            let session = tape::current();
+            Box::new(move || {
+                tape::install(session);
+                thread.serve();
+                tape::install(None);
+            })
         })?;
         Ok(id as usize)
     }

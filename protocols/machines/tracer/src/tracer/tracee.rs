@@ -4,6 +4,7 @@
 //! not looked at.
 
 use std::borrow::Cow;
+use std::hash::Hash;
 use std::mem;
 
 use libc::*;
@@ -16,7 +17,7 @@ use crate::argument::registers;
 use crate::memory::Memory;
 use crate::os::Error::Errno;
 use crate::os::Result;
-use crate::real;
+use crate::{real, tape};
 
 pub(super) const SYSCALL: [u8; 2] = [0x0f, 0x05];
 
@@ -25,6 +26,13 @@ pub(super) const TICK: c_int = SIGSTOP;
 
 /// As the number of a call, this makes Linux skip it.
 const NO_CALL: u64 = u64::MAX;
+
+/// The set of the extended registers in `elf.h`, and more room than any processor needs for them.
+const NT_X86_XSTATE: usize = 0x202;
+const MOST_EXTENDED_BYTES: usize = 32 << 10;
+
+/// Only real-time signals can be pending more than once.
+const MOST_PENDING: usize = 128;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Stop {
@@ -39,8 +47,9 @@ pub(super) enum Stop {
 }
 
 impl Stop {
+    /// That of a thread, or of any in a group.
     fn next(which: pid_t) -> Self {
-        match child::wait(which) {
+        match child::wait(which.signum() * tape::real_id(which.abs())) {
             Some(status) if WIFSTOPPED(status) => match status >> 16 {
                 PTRACE_EVENT_SECCOMP => Self::Call,
                 PTRACE_EVENT_CLONE => Self::Cloned,
@@ -63,28 +72,67 @@ pub(super) struct Tracee {
 impl Tracee {
     /// Waits for the first stop of a new thread.
     pub(super) fn new(process: pid_t, thread: pid_t) -> Result<Self> {
-        let Stop::Signal(_) = Stop::next(thread) else { return Err(Errno(ESRCH)) };
+        match tape::ask(thread, Stop::Dead(SIGKILL), || Stop::next(thread)) {
+            Stop::Signal(_) => Ok(Self::stopped(process, thread)),
+            _ => Err(Errno(ESRCH)),
+        }
+    }
+
+    /// A thread that has stopped already.
+    pub(super) fn stopped(process: pid_t, thread: pid_t) -> Self {
         // SAFETY: it has only integers.
         let mut tracee = Self { process, thread, registers: unsafe { mem::zeroed() } };
         tracee.load();
-        Ok(tracee)
+        tracee
+    }
+
+    /// No tape has this.
+    ///
+    /// # Safety
+    /// `data` must be valid for the request.
+    unsafe fn ptrace(&self, request: c_uint, address: usize, data: usize) -> c_long {
+        // SAFETY: the caller says so.
+        unsafe { ptrace(request, tape::real_id(self.thread), address, data) }
     }
 
     /// # Safety
-    /// `data` must be valid for the request.
+    /// The request must take a number.
     pub(super) unsafe fn request(&self, request: c_uint, address: usize, data: usize) -> c_long {
-        // SAFETY: the caller says so, and no request takes an address within this process.
-        unsafe { ptrace(request, self.thread, address, data) }
+        // SAFETY: the caller says so.
+        let act = || unsafe { self.ptrace(request, address, data) };
+        tape::ask((self.thread, request, address, data), -1, act)
     }
 
     /// # Safety
     /// The request must write a `T`, for which any bits are valid.
-    pub(super) unsafe fn fetch<T>(&self, request: c_uint) -> T {
+    pub(super) unsafe fn fetch<T: Copy + 'static>(&self, request: c_uint) -> T {
+        let act = || {
+            let mut bytes = vec![0_u8; size_of::<T>()];
+            // SAFETY: the caller says so.
+            unsafe { self.ptrace(request, bytes.len(), bytes.as_mut_ptr() as usize) };
+            Ok(bytes)
+        };
+        // SAFETY: any bits are valid, and their number is checked.
+        unsafe {
+            match tape::ask_for_bytes((self.thread, request), act) {
+                Ok(bytes) if bytes.len() == size_of::<T>() => {
+                    bytes.as_ptr().cast::<T>().read_unaligned()
+                }
+                _ => mem::zeroed(),
+            }
+        }
+    }
+
+    /// # Safety
+    /// The request must read a `T`, which has no padding.
+    pub(super) unsafe fn put<T>(&self, request: c_uint, value: &T) {
         // SAFETY: the caller says so.
         unsafe {
-            let mut value: T = mem::zeroed();
-            self.request(request, size_of::<T>(), &raw mut value as usize);
-            value
+            let bytes =
+                std::slice::from_raw_parts((&raw const *value).cast::<u8>(), size_of::<T>());
+            tape::tell((self.thread, request, bytes), || {
+                self.ptrace(request, bytes.len(), bytes.as_ptr() as usize);
+            });
         }
     }
 
@@ -96,8 +144,48 @@ impl Tracee {
     /// Writes its registers. If it is about to make a call, that is skipped.
     pub(super) fn store(&mut self) {
         self.registers.orig_rax = NO_CALL;
+        self.store_with_call();
+    }
+
+    /// The same without skipping anything.
+    pub(super) fn store_with_call(&self) {
         // SAFETY: that is the type of the request.
-        unsafe { self.request(PTRACE_SETREGS, 0, &raw const self.registers as usize) };
+        unsafe { self.put(PTRACE_SETREGS, &self.registers) };
+    }
+
+    pub(super) fn extended_registers(&self) -> Option<Vec<u8>> {
+        let mut bytes = vec![0_u8; MOST_EXTENDED_BYTES];
+        let mut range = iovec { iov_base: bytes.as_mut_ptr().cast(), iov_len: bytes.len() };
+        // SAFETY: the range has room for so many.
+        let result =
+            unsafe { self.ptrace(PTRACE_GETREGSET, NT_X86_XSTATE, &raw mut range as usize) };
+        bytes.truncate(range.iov_len);
+        (result == 0).then_some(bytes)
+    }
+
+    pub(super) fn set_extended_registers(&self, bytes: &[u8]) -> Result {
+        let mut range = iovec { iov_base: bytes.as_ptr().cast_mut().cast(), iov_len: bytes.len() };
+        // SAFETY: it only reads those bytes.
+        match unsafe { self.ptrace(PTRACE_SETREGSET, NT_X86_XSTATE, &raw mut range as usize) } {
+            0 => Ok(()),
+            _ => Err(std::io::Error::last_os_error().into()),
+        }
+    }
+
+    /// The signals that wait for it, or with `PTRACE_PEEKSIGINFO_SHARED` for its process. `None` if they are too many.
+    pub(super) fn pending(&self, flags: c_uint) -> Option<Vec<c_int>> {
+        let arguments = ptrace_peeksiginfo_args { off: 0, flags, nr: MOST_PENDING as i32 };
+        // SAFETY: any bits are valid, and there is room for as many as it asks for.
+        let (all, count) = unsafe {
+            let mut all: [siginfo_t; MOST_PENDING] = mem::zeroed();
+            let count = self.ptrace(
+                PTRACE_PEEKSIGINFO,
+                &raw const arguments as usize,
+                all.as_mut_ptr() as usize,
+            );
+            (all, usize::try_from(count).ok().filter(|count| *count < MOST_PENDING)?)
+        };
+        Some(all[..count].iter().map(|it| it.si_signo).filter(|signal| *signal != TICK).collect())
     }
 
     pub(super) fn mask(&self) -> u64 {
@@ -107,28 +195,49 @@ impl Tracee {
 
     pub(super) fn set_mask(&self, mask: u64) {
         // SAFETY: that is the type of the request.
-        unsafe { self.request(PTRACE_SETSIGMASK, size_of_val(&mask), &raw const mask as usize) };
+        unsafe { self.put(PTRACE_SETSIGMASK, &mask) };
     }
 
     /// Makes a signal pending. The thread is stopped, so it arrives exactly where that resumes.
     pub(super) fn raise(&self, signal: c_int) {
-        let arguments = [self.process, self.thread, signal].map(|it| it as usize);
-        // SAFETY: it takes no pointer.
-        unsafe { real::syscall(SYS_tgkill, registers(&arguments)) };
+        tape::tell((self.thread, SYS_tgkill, signal), || {
+            let [process, thread] =
+                [self.process, self.thread].map(|id| tape::real_id(id) as usize);
+            // SAFETY: it takes no pointer.
+            unsafe { real::syscall(SYS_tgkill, registers(&[process, thread, signal as usize])) };
+        });
     }
 
     /// The same for whichever thread of its process first takes it.
     pub(super) fn raise_in_process(&self, signal: c_int) {
-        // SAFETY: it takes no pointer.
-        unsafe { real::syscall(SYS_kill, registers(&[self.process as usize, signal as usize])) };
+        tape::tell((self.process, SYS_kill, signal), || {
+            let process = tape::real_id(self.process) as usize;
+            // SAFETY: it takes no pointer.
+            unsafe { real::syscall(SYS_kill, registers(&[process, signal as usize])) };
+        });
     }
 
     fn go(&mut self, how: c_uint, signal: c_int, awaited: pid_t) -> Stop {
-        // SAFETY: these requests take a number.
-        unsafe { self.request(how, 0, signal as usize) };
-        let stop = Stop::next(awaited);
-        self.load();
-        stop
+        self.advance((how, signal), Stop::Dead(SIGKILL), |tracee| {
+            // SAFETY: these requests take a number.
+            unsafe { tracee.ptrace(how, 0, signal as usize) };
+            let stop = Stop::next(awaited);
+            tracee.load();
+            stop
+        })
+    }
+
+    /// Lets it run in some way. A tape has only the result, and the registers afterwards.
+    pub(super) fn advance<T: Clone + Send + Sync + 'static>(
+        &mut self,
+        way: impl Hash,
+        if_dead: T,
+        act: impl FnOnce(&mut Self) -> T,
+    ) -> T {
+        let (question, if_dead) = ((self.thread, way), (if_dead, self.registers));
+        let (result, registers) = tape::ask(question, if_dead, || (act(self), self.registers));
+        self.registers = registers;
+        result
     }
 
     /// The death of the first thread is reported only after all others have been reaped, so it needs a wait for the whole

@@ -14,6 +14,8 @@ use std::time::Duration;
 
 use libc::*;
 
+use crate::tape;
+
 pub(super) const PAGE: usize = 4096;
 
 /// Where a program has the pages: far below its libraries, and far above its heap.
@@ -58,7 +60,7 @@ pub(super) struct Vdso(usize);
 impl Vdso {
     /// Also returns the file that the program has to map.
     pub(super) fn new() -> io::Result<(Self, File)> {
-        let mut file = crate::real::memory_file()?;
+        let mut file = tape::shared_file()?;
         file.write_all(&synod_vdso)?;
         file.set_len(2 * PAGE as u64)?;
 
@@ -80,6 +82,10 @@ impl Vdso {
 
     /// Prepares the next turn of a thread.
     pub(super) fn set(&self, [wall, monotonic]: [Duration; 2]) {
+        tape::tell([wall, monotonic], || self.write_clocks([wall, monotonic]));
+    }
+
+    fn write_clocks(&self, [wall, monotonic]: [Duration; 2]) {
         let variables = self.variables();
         for ([seconds, nanos], time) in [(&variables.wall, wall), (&variables.monotonic, monotonic)]
         {
@@ -91,7 +97,7 @@ impl Vdso {
 
     /// It is negative once the thread has used them up.
     pub(super) fn reads_left(&self) -> i64 {
-        self.variables().reads_left.load(Relaxed)
+        tape::ask((), 0, || self.variables().reads_left.load(Relaxed))
     }
 }
 
