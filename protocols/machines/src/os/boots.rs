@@ -4,17 +4,37 @@
 
 use std::cell::RefCell;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use synod_tracer::{Boot, Booted, Booting};
 
 use crate::runtime::Sharing;
 
-/// A search takes turns between two seeds, and each other run has one of its own.
-const MOST_KEPT: usize = 4;
-const MOST_BYTES: usize = 1 << 30;
+/// Those of one thread. The storms of a search take turns between two seeds, and a run with another may come between them.
+const MOST_KEPT: usize = 3;
+
+/// Those of all threads.
+const MOST_BYTES: usize = 2 << 30;
+static KEPT_BYTES: AtomicUsize = AtomicUsize::new(0);
 
 /// With the digest of what each depends on, and the latest first. `None` stands for a boot that cannot be copied.
-type Boots = Vec<(u64, Option<Arc<Boot>>)>;
+type Boots = Vec<(u64, Option<Kept>)>;
+
+/// A boot that counts towards that limit.
+struct Kept(Arc<Boot>);
+
+impl Kept {
+    fn new(boot: Arc<Boot>) -> Self {
+        KEPT_BYTES.fetch_add(boot.bytes(), Relaxed);
+        Self(boot)
+    }
+}
+
+impl Drop for Kept {
+    fn drop(&mut self) {
+        KEPT_BYTES.fetch_sub(self.0.bytes(), Relaxed);
+    }
+}
 
 thread_local! {
     static KEPT: RefCell<Boots> = const { RefCell::new(Vec::new()) };
@@ -30,10 +50,10 @@ pub(super) fn share(Sharing { key, records }: Sharing, run: &mut dyn FnMut()) ->
     let is_hopeless = matches!(earlier, Some(None));
 
     // The key cannot have all that a boot depends on. Only the run shows whether it is the same.
-    if let Some(boot) = earlier.flatten()
-        && let Booted::Kept(boot) = follow(Some(boot), run)
+    if let Some(kept) = earlier.flatten()
+        && let Booted::Kept(_) = follow(Some(Arc::clone(&kept.0)), run)
     {
-        keep(key, Some(boot));
+        keep(key, Some(kept));
         return true;
     }
 
@@ -45,7 +65,7 @@ pub(super) fn share(Sharing { key, records }: Sharing, run: &mut dyn FnMut()) ->
         return false;
     }
     match follow(None, run) {
-        Booted::Kept(boot) => keep(key, Some(boot).filter(|it| it.bytes() <= MOST_BYTES)),
+        Booted::Kept(boot) => keep(key, Some(Kept::new(boot))),
         Booted::Alone => keep(key, None),
         Booted::Lost => {
             keep(key, None);
@@ -70,14 +90,11 @@ fn follow(boot: Option<Arc<Boot>>, run: &mut dyn FnMut()) -> Booted {
     BOOTING.take().expect("it was just set").finish()
 }
 
-fn keep(key: u64, boot: Option<Arc<Boot>>) {
+fn keep(key: u64, boot: Option<Kept>) {
     KEPT.with_borrow_mut(|all| {
         all.insert(0, (key, boot));
         all.truncate(MOST_KEPT);
-        while all.iter().flat_map(|(_, boot)| boot).map(|it| it.bytes()).sum::<usize>() > MOST_BYTES
-        {
-            all.pop();
-        }
+        while KEPT_BYTES.load(Relaxed) > MOST_BYTES && all.pop().is_some() {}
     });
 }
 

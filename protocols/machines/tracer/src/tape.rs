@@ -28,6 +28,9 @@ const MOST_BYTES: usize = 768 << 20;
 /// What an answer takes beside its value: its place in the list, and the overhead of the allocator.
 const BYTES_OF_AN_ANSWER: usize = size_of::<Answer>() + 16;
 
+/// What a kept file counts as. So a limit on the bytes also limits the descriptors, of which a process often has only 1,024.
+const BYTES_OF_A_FILE: usize = 8 << 20;
+
 // Each simulated thread has its own thread-locals, so a new one is given the session of its creator.
 thread_local!(static CURRENT: RefCell<Option<Shared>> = const { RefCell::new(None) });
 
@@ -266,6 +269,7 @@ pub fn shared_file() -> io::Result<File> {
         match &mut session.mode {
             Mode::Records(tape) => {
                 tape.files.push(crate::memory_file()?);
+                tape.bytes += BYTES_OF_A_FILE;
                 tape.files[tape.files.len() - 1].try_clone()
             }
             Mode::Replays { tape, files, .. } if *files < tape.files.len() => {

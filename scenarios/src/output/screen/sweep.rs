@@ -325,7 +325,7 @@ pub(crate) fn next(
         }
         return match check.found.remedy {
             Some(Remedy::Seeds(seeds)) => format!("sweep --resume {dir} --seeds 0..{seeds}{allow}"),
-            Some(Remedy::Horizon(horizon)) => format!("{again} duration={horizon}"),
+            Some(Remedy::Horizon(horizon)) => with_setting(&again, &format!("duration={horizon}")),
             None => trace(findings.worst_run().unwrap_or(check.point as u64)),
         };
     }

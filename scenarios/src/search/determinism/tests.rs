@@ -90,5 +90,9 @@ fn runs_of_real_clusters_are_the_same_from_a_copy() {
             let fault = format!("fault=[{{kind='{kind}',target='n1',at='{at}',{length}='1s'}}]");
             assert!(is_from_copy(&file, &[short, &fault]), "{example} with a {kind}");
         }
+
+        // This run leaves its tape in the middle of the boot.
+        let early = "fault=[{kind='pause',target='n1',on='early-write',nth=3,for='20ms'}]";
+        assert!(!is_from_copy(&file, &[short, early]), "{example}");
     }
 }

@@ -76,19 +76,20 @@ impl Booting {
         if matches!(lock(&self.session).mode, Mode::Live | Mode::Lost) {
             return;
         }
-        let recorded = lock(&self.session).end_boot();
-        let result = match recorded {
-            Some(tape) => self.keep(tape),
-            None => Ok(()),
-        };
-
-        let is_live = matches!(lock(&self.session).mode, Mode::Live);
-        if let Some(boot) = self.boot.as_ref().filter(|_| is_live) {
-            if boot.copy().is_err() {
-                lock(&self.session).mode = Mode::Lost;
-            }
-        } else if result.is_err() {
+        if self.give_copies().is_err() {
             lock(&self.session).mode = Mode::Lost;
+        }
+    }
+
+    fn give_copies(&mut self) -> Result {
+        let recorded = lock(&self.session).end_boot();
+        if let Some(tape) = recorded {
+            self.keep(tape)?;
+        }
+        let is_lost = matches!(lock(&self.session).mode, Mode::Lost);
+        match &self.boot {
+            Some(boot) if !is_lost => boot.copy(),
+            _ => Ok(()),
         }
     }
 
