@@ -27,9 +27,9 @@ class Cluster:
 
 
 CLUSTERS = [
-    Cluster("init", None, 40),
-    Cluster("etcd", "etcd/cluster.toml", 6),
-    Cluster("postgres", "postgres/standby.toml", 4),
+    Cluster("init", None, 120),
+    Cluster("etcd", "etcd/cluster.toml", 18),
+    Cluster("postgres", "postgres/standby.toml", 12),
     Cluster("zookeeper", "zookeeper/cluster.toml", 2),
 ]
 
