@@ -94,7 +94,9 @@ fn keep(key: u64, boot: Option<Kept>) {
     KEPT.with_borrow_mut(|all| {
         all.insert(0, (key, boot));
         all.truncate(MOST_KEPT);
-        while KEPT_BYTES.load(Relaxed) > MOST_BYTES && all.pop().is_some() {}
+        while KEPT_BYTES.load(Relaxed) > MOST_BYTES && !all.is_empty() {
+            all.pop();
+        }
     });
 }
 
