@@ -16,8 +16,8 @@ impl Search<'_> {
         // Traces are made only once something differs. They take ten times as long as a run of a model.
         let repeats = || match point.simulation.programs() {
             Some(programs) => {
-                shielded(|| programs.repeat(first.seed)).is_ok_and(|(again, evidence)| {
-                    again.fingerprint == first.fingerprint
+                shielded(|| programs.repeat(first.seed)).is_ok_and(|(fingerprint, evidence)| {
+                    fingerprint == first.fingerprint
                         && evidence.contents == programs.last_evidence().contents
                 })
             }

@@ -16,7 +16,6 @@ use serde::{Deserialize, Serialize};
 pub use self::evidence::{Doubt, Evidence, Goal};
 use self::incident::Incident;
 pub use self::line::{Act, DiskLoss, FileCall, Line, Segment, Stage};
-use crate::results::outcome::Outcome;
 use crate::values::id::NodeId;
 use crate::values::time::Time;
 
@@ -82,8 +81,8 @@ pub trait Programs: Send + Sync {
     /// Returns what its last [counted run](crate::simulation::Simulation::run_counted) has shown.
     fn last_evidence(&self) -> Evidence;
 
-    /// Repeats a counted run with a boot of its own.
-    fn repeat(&self, seed: u64) -> (Outcome, Evidence);
+    /// Repeats a counted run with a boot of its own, and returns its fingerprint and what it has shown.
+    fn repeat(&self, seed: u64) -> (u64, Evidence);
 
     /// Returns whether counted runs with the same seed can go on from a copy of one boot.
     fn shares_boots(&self) -> bool;

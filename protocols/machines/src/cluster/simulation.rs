@@ -491,9 +491,9 @@ impl Programs for Machines {
         lock(&self.last_evidence).clone()
     }
 
-    fn repeat(&self, seed: u64) -> (Outcome, Evidence) {
+    fn repeat(&self, seed: u64) -> (u64, Evidence) {
         let (outcome, _, evidence) = self.with_evidence(seed, Purpose::Repetition);
-        (outcome, evidence)
+        (outcome.fingerprint, evidence)
     }
 
     fn shares_boots(&self) -> bool {

@@ -25,7 +25,7 @@ fn is_from_copy(file: &Path, settings: &[&str]) -> bool {
     assert_eq!(outcome.verdict, Verdict::Pass, "{settings:?}: {}", outcome.reason);
     assert_eq!(
         (outcome.fingerprint, evidence.contents, evidence.calls),
-        (again.fingerprint, of_again.contents, of_again.calls),
+        (again, of_again.contents, of_again.calls),
         "{settings:?}"
     );
     assert!(evidence.goals.values().all(|goal| goal.is_reached), "{settings:?}");
