@@ -45,8 +45,8 @@ const CALLS_AFTER_THE_BOOT: u64 = 4;
 /// Each host gets a client that reads and one that writes, up to so many in all.
 const MOST_CLIENTS: u32 = 10;
 
-/// In each block of so many cases, the tours and storms have the seeds of the first two, and so can share two boots. With
-/// more, a search would see too few first leaders, and too few of the ways in which a disk loses what was not synced.
+/// In each block of so many cases, the tours and storms have the seeds of the third and the fourth, and so can share two boots.
+/// With more, a search would see too few first leaders, and too few of the ways in which a disk loses what was not synced.
 const CASES_OF_TWO_BOOTS: u64 = 16;
 
 const STORM: &str = "drawn episodes of faults and load";

@@ -223,6 +223,10 @@ fn the_default_search_finds_the_bugs_of_a_cluster() {
             assert!(matches!(code, Some(10 | 70)), "{test}: {said}");
             assert!(desk.path("results/cluster/failure/story.txt").exists());
         }
+        // The search has found the case in a copy of a boot.
+        let replay = format!("test cluster.toml vars.bug={bug} snapshot=false --seeds 0..1");
+        let replayed = desk.synod(&Vec::from_iter(replay.split(' ')));
+        assert!(matches!(replayed.code, 10 | 70), "{replay}: {}", replayed.out);
     }
 }
 

@@ -3,6 +3,7 @@
 
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <linux/futex.h>
 #include <pthread.h>
 #include <signal.h>
 #include <stdatomic.h>
@@ -18,7 +19,7 @@
 
 #define CHECK(condition) ((condition) ? (void)0 : (puts("wrong: " #condition), exit(1)))
 
-enum { PAGE = 4096, SIGNAL_STACK = 64 << 10 };
+enum { PAGE = 4096, SIGNAL_STACK = 64 << 10, IDLE_WAKES = 20'000 };
 
 static const struct timespec past_the_boot = {.tv_sec = 1, .tv_nsec = 20'000'000};
 static thread_local int own;
@@ -90,6 +91,21 @@ static void *spin(void *) {
     return nullptr;
 }
 
+// As glibc makes this call.
+[[gnu::noinline]] static long wake(int *word) {
+    long woken;
+    __asm__ volatile("mov %1, %%eax; syscall"
+                     : "=a"(woken)
+                     : "i"(SYS_futex), "D"(word), "S"(FUTEX_WAKE_PRIVATE), "d"(1)
+                     : "rcx", "r11", "memory");
+    return woken;
+}
+
+static void *wait_for_wake(void *word) {
+    CHECK(syscall(SYS_futex, word, FUTEX_WAIT_PRIVATE, 0, nullptr) == 0);
+    return nullptr;
+}
+
 int main(int count, char **) {
     sigset_t blocked = set_of(SIGUSR2);
     sigprocmask(SIG_BLOCK, &blocked, nullptr);
@@ -106,15 +122,21 @@ int main(int count, char **) {
         ++*anonymous, ++*in_file;
         exit(0);
     }
-    pthread_t threads[3];
+    pthread_t threads[4];
     pthread_create(&threads[0], nullptr, keep_registers, nullptr);
     pthread_create(&threads[1], nullptr, keep_signals, nullptr);
     pthread_create(&threads[2], nullptr, spin, nullptr);
+    int word = 0;
+    for (int round = 0; round < IDLE_WAKES; round++) {
+        CHECK(wake(&word) == 0);
+    }
+    pthread_create(&threads[3], nullptr, wait_for_wake, &word);
 
     int status;
     CHECK(wait(&status) > 0 && status == 0);
     is_released = true;
-    for (int place = 0; place < 3; place++) {
+    CHECK(wake(&word) == 1);
+    for (int place = 0; place < 4; place++) {
         pthread_join(threads[place], nullptr);
     }
 

@@ -15,6 +15,8 @@
 //! | signals | the simulation decides when one is delivered | `signals`, `masks` |
 //! | a loop that waits without a call | it is put to sleep once a round changes nothing | `spinning` |
 //!
+//! A wake of a futex without a waiter needs no simulation, so `wakes` spares it the stop.
+//!
 //! A cluster boots once for several runs: `boot` keeps its processes, and [`tape`] what they have answered.
 //!
 //! It leaves out the following:
@@ -46,6 +48,7 @@ mod instructions;
 pub(crate) mod own_traps;
 mod pages;
 mod spinning;
+mod wakes;
 mod signals;
 mod masks;
 mod identity;

@@ -8,6 +8,8 @@ use records::guard::counted;
 use sim_core::outcome::Verdict;
 
 use crate::load::scenario::{Overrides, load};
+use crate::search::base::Style;
+use crate::search::cases::Swarm;
 
 const PACKAGE: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -65,6 +67,43 @@ fn a_copy_keeps_what_linux_has_for_each_thread() {
 
     assert!(!is_from_copy(&file, &["protocol.unix_time=1700000000", "protocol.snapshot=false"]));
     fs::remove_dir_all(file.parent().unwrap()).unwrap();
+}
+
+#[test]
+#[ignore = "needs cc"]
+fn a_wake_without_a_waiter_is_no_stop() {
+    let file = file_of_probe("wakes", "");
+    let (scenarios, _) = load(&[file.display().to_string()], &Overrides::default(), false).unwrap();
+    let programs = scenarios[0].points[0].simulation.programs().unwrap();
+    programs.admit().unwrap();
+
+    // The probe makes 20,000 of them.
+    let (_, evidence) = programs.repeat(2);
+    assert!(evidence.goals.values().all(|goal| goal.is_reached));
+    assert!(evidence.calls < 2_000, "{}", evidence.calls);
+    fs::remove_dir_all(file.parent().unwrap()).unwrap();
+}
+
+#[test]
+fn the_storms_of_a_search_go_on_from_the_boots_of_its_tours() {
+    let file = std::env::temp_dir().join(format!("synod-storms-{}.toml", std::process::id()));
+    let text =
+        "start_up = '1s'\n[[machine]]\nname = 'db'\ncount = 2\ncommand = '/bin/sleep 9999'\n";
+    fs::write(&file, text).unwrap();
+    let (scenarios, _) = load(&[file.display().to_string()], &Overrides::default(), false).unwrap();
+    scenarios[0].points[0].simulation.programs().unwrap().admit().unwrap();
+
+    let (swarm, mut copied) = (Swarm::of_test(&scenarios[0], None, 100), Vec::new());
+    for number in 100..116 {
+        let style = swarm.style(number, false, false);
+        let case = swarm.case(number, u64::MAX, style).unwrap();
+        counted(case.point.simulation.as_ref(), case.seed);
+        if style == Style::Episodes {
+            copied.push(case.point.simulation.programs().unwrap().last_evidence().is_from_copy);
+        }
+    }
+    assert_eq!(copied, [true; 7]);
+    fs::remove_file(file).unwrap();
 }
 
 #[test]

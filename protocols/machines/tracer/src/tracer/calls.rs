@@ -5,7 +5,7 @@ use libc::*;
 use super::inheritance::is_lock;
 use super::thread::Thread;
 use super::tracee::SYSCALL;
-use super::vdso::{PAGE, SCRATCH};
+use super::vdso::{PAGE, PRIVATE_WAKE, SCRATCH};
 use crate::argument::Argument;
 use crate::calls::{self, name};
 use crate::os::Error::{Errno, Real, Refused};
@@ -124,9 +124,16 @@ impl Thread {
                 if word.get::<c_int>()? != value.int() {
                     return Err(Errno(EAGAIN));
                 }
-                self.os.wait_for_wake(word.0, timeout).map(|()| 0)
+                let wait = || self.os.wait_for_wake(word.0, timeout);
+                self.process.tree.vdso.as_waiter(word.0, wait).map(|()| 0)
             },
-            FUTEX_WAKE | FUTEX_WAKE_BITSET => wake(value.int().max(1) as usize),
+            FUTEX_WAKE | FUTEX_WAKE_BITSET => {
+                let woken = wake(value.int().max(1) as usize)?;
+                if woken == 0 && operation.int() == PRIVATE_WAKE {
+                    self.note_idle_wake();
+                }
+                Ok(woken)
+            }
             // A waiter must expect to be woken too early, and then waits at the other word itself.
             FUTEX_REQUEUE | FUTEX_CMP_REQUEUE => wake(usize::MAX),
             FUTEX_LOCK_PI | FUTEX_LOCK_PI2 | FUTEX_TRYLOCK_PI => {

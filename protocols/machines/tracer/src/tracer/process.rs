@@ -72,6 +72,8 @@ pub(super) struct Process {
     pub(super) signals: Mutex<Signals>,
     pub(super) state: Mutex<State>,
     pub(super) contexts: Mutex<Contexts>,
+    /// The calls of its threads that have woken nobody.
+    pub(super) idle_wakes: AtomicU64,
 }
 
 /// A thread, as the others see it.
@@ -96,6 +98,7 @@ impl Process {
             signals: Mutex::new(signals),
             state: Mutex::new(State::Running),
             contexts: Mutex::default(),
+            idle_wakes: AtomicU64::new(0),
         });
         os.set_real(Arc::<Self>::downgrade(&process));
 

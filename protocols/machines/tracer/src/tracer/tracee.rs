@@ -347,6 +347,26 @@ impl Tracee {
         unsafe { self.at(address).fill(values.len(), values) }.map(drop)
     }
 
+    /// Writes to memory that the program itself cannot, such as its code. Returns the bytes that were there.
+    pub(super) fn patch(&self, address: usize, bytes: &[u8]) -> Result<Vec<u8>> {
+        let mut replaced = Vec::new();
+        for (place, byte) in (address..).zip(bytes) {
+            // An aligned word cannot reach into a page that is not mapped.
+            let offset = place % size_of::<usize>();
+            // SAFETY: glibc returns the word, and ignores the data.
+            let mut word =
+                unsafe { self.request(PTRACE_PEEKTEXT, place - offset, 0) }.to_le_bytes();
+            replaced.push(mem::replace(&mut word[offset], *byte));
+            // SAFETY: the request takes a number.
+            if unsafe { self.request(PTRACE_POKETEXT, place - offset, usize::from_le_bytes(word)) }
+                == -1
+            {
+                return Err(Errno(EFAULT));
+            }
+        }
+        Ok(replaced)
+    }
+
     /// The first bytes of its next instruction.
     pub(super) fn instruction(&self) -> [u8; 8] {
         // SAFETY: glibc returns the word, and ignores the data.

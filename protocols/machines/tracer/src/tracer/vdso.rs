@@ -2,14 +2,15 @@
 //!
 //! Up to 70 % of a server's calls only read a clock. Virtual time stands still while a thread runs, so the tracer writes it
 //! here beforehand. A thread that waits for the clock must still stop, and so only a number of reads in a row are free.
+//! The same holds for [wakes](super::wakes) without a waiter.
 
 use std::fs::File;
 use std::io::{self, Write as _};
 use std::mem::offset_of;
 use std::os::fd::AsRawFd as _;
 use std::ptr;
-use std::sync::atomic::AtomicI64;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicI64, AtomicU32};
 use std::time::Duration;
 
 use libc::*;
@@ -26,7 +27,15 @@ pub(super) const VARIABLES: usize = CODE + PAGE;
 pub(super) const REAL_CALL: usize = VARIABLES - 16;
 pub(super) const SCRATCH: usize = VARIABLES + size_of::<Variables>();
 
+/// The code that takes the place of a call of `futex`, and the one operation that it can answer.
+pub(super) const WAKE: usize = REAL_CALL - 96;
+pub(super) const PRIVATE_WAKE: c_int = FUTEX_WAKE | FUTEX_PRIVATE_FLAG;
+
 const FREE_READS: i64 = 1024;
+
+/// The highest bits of an address times this number select its count of waiters.
+const HASH_FACTOR: u32 = 0x61c8_8647;
+const HASH_BITS: u32 = 8;
 
 #[repr(C)]
 struct Variables {
@@ -34,6 +43,8 @@ struct Variables {
     wall: [AtomicI64; 2],
     monotonic: [AtomicI64; 2],
     reads_left: AtomicI64,
+    /// Futexes share these counts, so only 0 tells anything.
+    waiters: [AtomicU32; 1 << HASH_BITS],
 }
 
 std::arch::global_asm!(
@@ -43,6 +54,12 @@ std::arch::global_asm!(
     wall = const PAGE + offset_of!(Variables, wall),
     monotonic = const PAGE + offset_of!(Variables, monotonic),
     reads_left = const PAGE + offset_of!(Variables, reads_left),
+    wake = const WAKE - CODE,
+    waiters = const PAGE + offset_of!(Variables, waiters),
+    private_wake = const PRIVATE_WAKE,
+    hash_factor = const HASH_FACTOR,
+    hash_shift = const u32::BITS - HASH_BITS,
+    futex = const SYS_futex,
     wall_clocks = const 1 << CLOCK_REALTIME | 1 << CLOCK_REALTIME_COARSE,
     monotonic_clocks = const 1 << CLOCK_MONOTONIC | 1 << CLOCK_MONOTONIC_RAW | 1 << CLOCK_MONOTONIC_COARSE,
     clock_gettime = const SYS_clock_gettime,
@@ -93,6 +110,16 @@ impl Vdso {
             nanos.store(time.subsec_nanos().into(), Relaxed);
         }
         variables.reads_left.store(FREE_READS, Relaxed);
+    }
+
+    /// Makes a wait, during which the wakes of this futex reach the tracer.
+    pub(super) fn as_waiter<T>(&self, futex: usize, wait: impl FnOnce() -> T) -> T {
+        let place = (futex as u32).wrapping_mul(HASH_FACTOR) >> (u32::BITS - HASH_BITS);
+        let count = &self.variables().waiters[place as usize];
+        tape::tell((place, true), || _ = count.fetch_add(1, Relaxed));
+        let result = wait();
+        tape::tell((place, false), || _ = count.fetch_sub(1, Relaxed));
+        result
     }
 
     /// It is negative once the thread has used them up.

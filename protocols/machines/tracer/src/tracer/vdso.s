@@ -103,6 +103,24 @@ synod_vdso:
     syscall
     ret
 
+// rcx has the address of the program's `syscall`. This goes on there, or after it with the result 0.
+.org .Lstart + {wake}
+    cmp esi, {private_wake}
+    jne .Lask_for_wake
+    imul eax, edi, {hash_factor}
+    shr eax, {hash_shift}
+    lea r11, [rip + .Lstart + {waiters}]
+    cmp dword ptr [r11 + 4 * rax], 0
+    jne .Lask_for_wake
+    dec qword ptr [rip + .Lstart + {reads_left}]
+    js .Lask_for_wake
+    xor eax, eax
+    add rcx, 2
+    jmp rcx
+.Lask_for_wake:
+    mov eax, {futex}
+    jmp rcx
+
 // The filter lets the first of these calls pass. The second stops the thread, with the result as its argument.
 .org .Lstart + {real_call}
     syscall
