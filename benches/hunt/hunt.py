@@ -30,10 +30,10 @@ CASES = 1000
 
 
 def defects_of(server: str) -> list[str]:
-    """The names that the source asks for. No search finds a race between threads yet."""
+    """The names that the source asks for."""
     sources = [*HERE.glob(f"{server}/*.c"), *HERE.glob(f"{server}/*.go")]
     names = re.findall(r'\b(?:BUG|bug)\("([a-z-]+)"\)', "".join(it.read_text() for it in sources))
-    return sorted(name for name in set(names) if not name.startswith("race-"))
+    return sorted(set(names))
 
 
 def hunt(synod: str, folder: Path, defect: str, first: int, limit: float) -> str:

@@ -19,7 +19,7 @@ const (
 	snapshotEvery  = 10
 )
 
-// A node is one member of the cluster. Only the goroutine of run touches it, so it needs no locks.
+// A node is one member of the cluster. Only the goroutine of run touches it, so only its counter needs a lock.
 type node struct {
 	id        uint64
 	raft      *raft.RawNode
@@ -32,7 +32,7 @@ type node struct {
 	leader      uint64
 
 	pending []*request // in the order of their arrival
-	lastID  uint64
+	ids     counter
 }
 
 // raftID counts from one, because the library takes zero for "nobody".
@@ -49,9 +49,9 @@ func newNode(index int, addresses []string) *node {
 	n.restore(n.storage.snapshot)
 
 	// Entries and answers from before a restart can still arrive, so IDs must differ between boots too.
-	n.lastID = rand.Uint64()
+	n.ids.last = rand.Uint64()
 	if bug("ids-restart") {
-		n.lastID = n.id << 56
+		n.ids.last = n.id << 56
 	}
 
 	n.raft = must(raft.NewRawNode(&raft.Config{
@@ -67,7 +67,7 @@ func newNode(index int, addresses []string) *node {
 		// The library's log would fill the stories. Its panics still show.
 		Logger: &raft.DefaultLogger{Logger: log.New(io.Discard, "", 0)},
 	}))
-	n.transport = newTransport(index, addresses)
+	n.transport = newTransport(index, addresses, &n.ids)
 	return n
 }
 

@@ -17,8 +17,9 @@ const (
 // A request is a transaction for which a client waits. One that appends goes through the log. One that only
 // reads asks the leader for its commit index, and waits until this node has applied that index.
 type request struct {
-	steps []step
-	done  chan response
+	steps    []step
+	done     chan response
+	proposal uint64 // the ID of its command, if it appends
 
 	deadline  time.Time
 	retryAt   time.Time
@@ -49,19 +50,13 @@ func (n *node) submit(r *request) {
 	}
 }
 
-func (n *node) newID() uint64 {
-	n.lastID++
-	return n.lastID
-}
-
 func (n *node) propose(r *request) {
 	// A proposal that seems lost may still commit, and a second one would then append its values again.
 	if len(r.ids) > 0 {
 		return
 	}
-	id := n.newID()
-	if n.raft.Propose(must(json.Marshal(command{ID: id, Steps: r.steps}))) == nil {
-		r.ids = append(r.ids, id)
+	if n.raft.Propose(must(json.Marshal(command{ID: r.proposal, Steps: r.steps}))) == nil {
+		r.ids = append(r.ids, r.proposal)
 	}
 }
 
@@ -76,7 +71,7 @@ func (n *node) askReadIndex(r *request) {
 
 	// The leader matches the answers to its heartbeats by this ID, and then releases all earlier reads too.
 	// With an ID that it has seen before, an old answer would vouch for reads that began after it was sent.
-	id := n.newID()
+	id := n.ids.next()
 	if bug("read-retry") && len(r.ids) > 0 {
 		id = r.ids[0]
 	}

@@ -35,13 +35,15 @@ type transport struct {
 	outboxes map[uint64]chan []byte // by the ID of the peer
 	messages chan raftpb.Message
 	requests chan *request
+	ids      *counter
 }
 
-func newTransport(index int, addresses []string) *transport {
+func newTransport(index int, addresses []string, ids *counter) *transport {
 	t := &transport{
 		outboxes: map[uint64]chan []byte{},
 		messages: make(chan raftpb.Message, queueLength),
 		requests: make(chan *request, queueLength),
+		ids:      ids,
 	}
 	for peer, address := range addresses {
 		if peer != index {
@@ -115,6 +117,9 @@ func (t *transport) serve(conn net.Conn) {
 			r := &request{done: make(chan response, 1)}
 			if json.Unmarshal(payload, &r.steps) != nil {
 				return
+			}
+			if r.writes() {
+				r.proposal = t.ids.next()
 			}
 			t.requests <- r
 			if _, err := conn.Write(appendRecord(nil, responseRecord, must(json.Marshal(<-r.done)))); err != nil {

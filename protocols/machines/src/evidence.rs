@@ -15,6 +15,7 @@ pub(crate) struct Counts {
     pub(crate) broadcasts: u64,
     pub(crate) early_writes: u64,
     pub(crate) early_calls: u64,
+    pub(crate) stalls: u64,
     /// The calm phases of single clients that ended with a success.
     pub(crate) recovered: u64,
 }

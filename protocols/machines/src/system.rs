@@ -4,6 +4,7 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::atomic::AtomicBool;
@@ -84,8 +85,10 @@ pub struct System {
     pub declined: BTreeSet<String>,
     /// The texts of known failures. A printed panic with one of them does not end its run.
     pub known: Vec<String>,
-    /// Whether the test allows pauses, and so those of single threads.
+    /// Whether a test in Rust allows pauses, and so those of single threads.
     pub has_stalls: bool,
+    /// When the threads of a file's machines can stall.
+    pub(crate) time_of_stalls: Option<Range<Time>>,
     /// Whether the first start of a program goes on from a copy that runs share.
     pub(crate) shares_starts: bool,
     /// The workers of the runtime of each node, unless that has only one thread.
@@ -132,6 +135,8 @@ pub(crate) struct Run {
     /// The connections that each machine had last, in a run with a story.
     pub(crate) open_ends: BTreeMap<NodeId, Vec<(Time, Link, String)>>,
     pub(crate) counts: Counts,
+    /// The names of the places at which threads have stalled.
+    pub(crate) stalled: BTreeSet<String>,
     pub(crate) injected: BTreeSet<Injected>,
     pub(crate) known_panic: Option<String>,
     /// Why the first client has given up its calm phase.

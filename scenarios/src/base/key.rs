@@ -237,7 +237,7 @@ keys! {
     LIKE = "protocol.like": Json;
     LOCK = "protocol.lock": bool;
     ROUTING = "protocol.routing": Json;
-    STALLS = "protocol.stalls": bool;
+    STALLS = "protocol.stalls": Json;
     LOSES_ALL = "protocol.loses_all": bool;
     MANAGED_BY = "protocol.managed_by": String;
     MAX_IN_SYNC = "protocol.max_in_sync": u64;

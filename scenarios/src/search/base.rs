@@ -273,7 +273,7 @@ impl<'a> Base<'a> {
         let Some((programs, number)) = self.job().zip(turn.checked_sub(1)) else {
             return Some(match style {
                 Style::Episodes | Style::Tour(_) | Style::FirstBoot => {
-                    self.of_machines(turn, style, dice)
+                    self.of_machines(style, dice)
                 }
                 _ => self.with_faults(turn, style, dice),
             });
@@ -313,7 +313,7 @@ impl<'a> Base<'a> {
             drawn.push(key::FIFO.path.to_owned());
         }
         if self.is_of_machines() {
-            self.draw_conditions(&mut document, &mut drawn, None, dice);
+            self.draw_conditions(&mut document, &mut drawn, dice);
         }
         let stage = Stage {
             has_program: (self.is_set)(key::ATTACK.path)

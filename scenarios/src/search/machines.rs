@@ -124,7 +124,7 @@ impl Base<'_> {
     }
 
     /// A tour, a storm, or a case with faults in the first boot.
-    pub(super) fn of_machines(&self, turn: u64, style: Style, dice: &mut Dice) -> Drawn {
+    pub(super) fn of_machines(&self, style: Style, dice: &mut Dice) -> Drawn {
         let (mut document, mut paths) = (self.document.clone(), Vec::new());
         let (simulation, has_own_load) = (self.point.simulation.as_ref(), !self.can_be_shortened());
         let window =
@@ -143,15 +143,13 @@ impl Base<'_> {
                 let events = self.learned.early_writes.load(Relaxed);
                 let stage = Stage { window: [Duration::ZERO, self.timeout], ..stage };
                 self.add_faults(&mut document, stage.first_boot(self.start_up, events, dice));
-                self.draw_conditions(&mut document, &mut paths, None, dice);
+                self.draw_conditions(&mut document, &mut paths, dice);
                 return Drawn { document, way: FIRST_BOOT, paths, window: None };
             }
         };
         storm.faults.iter_mut().for_each(|fault| self.postpone(fault, &["at", "since", "until"]));
         self.add_faults(&mut document, storm.faults);
-        // Stalls change the boot, so one of the two has them.
-        let has_stalls = self.turn_of_boot(turn, style).map(|first| self.place(first) % 2 == 1);
-        self.draw_conditions(&mut document, &mut paths, has_stalls, dice);
+        self.draw_conditions(&mut document, &mut paths, dice);
 
         let span = storm.episodes.last().expect("a storm has an episode").end;
         if !has_own_load {
@@ -178,7 +176,6 @@ impl Base<'_> {
         &self,
         document: &mut Json,
         paths: &mut Vec<String>,
-        has_stalls: Option<bool>,
         dice: &mut Dice,
     ) {
         let stage = self.stage(self.point.simulation.as_ref());
@@ -191,9 +188,7 @@ impl Base<'_> {
             (
                 key::STALLS.path,
                 json!(true),
-                is_of_file
-                    && stage.allows(FaultKind::Pause)
-                    && has_stalls.unwrap_or_else(|| dice.one_in(2)),
+                is_of_file && stage.allows(FaultKind::Pause) && dice.one_in(2),
             ),
             // No crash can come during a sync that takes no time.
             (key::SYNC.path, json!("100us"), is_instant),

@@ -27,6 +27,7 @@ impl Cluster {
         let run = system.run();
         let (mut evidence, seen) = (system.evidence_of(&run), system.seen());
         evidence.real_files = seen.real_files.names();
+        (evidence.stalls, evidence.stalled) = (run.counts.stalls, run.stalled.clone());
 
         for known in outcome.properties.iter().filter(|it| it.promised && it.property != ASSERTIONS)
         {
@@ -77,6 +78,13 @@ impl Cluster {
                 is_reached,
                 format!("no program printed a line that matches {text:?}"),
             );
+        }
+        if let Some(names) = self.places_of_stalls().filter(|names| !names.is_empty()) {
+            let why = format!(
+                "no thread stalled at {}; name functions of an executable that has several threads",
+                names.join(" or ")
+            );
+            evidence.goal("stalls".to_owned(), run.counts.stalls > 0, why);
         }
         if let Some(pattern) = &self.keys.kill_process {
             evidence.goal(

@@ -112,10 +112,10 @@ pub(super) struct Keys {
     /// Whether a single small write to a connection may arrive in parts.
     #[schemars(extend("x-drawn" = false))]
     pub(super) split_writes: bool,
-    /// Whether a thread may stall after a write, as on a busy machine. A search tries both.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    /// Whether threads stall as on a busy machine, or the only places in the code at which they do. A search tries both.
+    #[serde(skip_serializing_if = "Stalls::are_off")]
     #[schemars(extend("x-drawn" = false))]
-    pub(super) stalls: bool,
+    pub(super) stalls: Stalls,
     /// Whether runs share boots of the cluster and first starts of programs; by default they do.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -157,11 +157,25 @@ impl Default for Keys {
             loses_all: false,
             stale_pages: false,
             split_writes: true,
-            stalls: false,
+            stalls: Stalls::Anywhere(false),
             snapshot: None,
             folder: PathBuf::from("."),
             files: BTreeMap::new(),
         }
+    }
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(untagged, expecting = "write true, false, or a list of functions such as [\"new_id\"]")]
+#[schemars(inline)]
+pub(super) enum Stalls {
+    Anywhere(bool),
+    At(Vec<String>),
+}
+
+impl Stalls {
+    pub(super) const fn are_off(&self) -> bool {
+        matches!(self, Self::Anywhere(false))
     }
 }
 

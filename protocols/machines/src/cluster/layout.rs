@@ -11,7 +11,7 @@ use sim_core::id::NodeId;
 use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
-use super::keys::{Client, Group, Keys, Workload};
+use super::keys::{Client, Group, Keys, Stalls, Workload};
 use super::words::{Command, Scalar, Values, is_name, is_used, placeholders, without_value};
 use super::{assertions, history, patterns};
 use crate::hosts::address;
@@ -436,6 +436,10 @@ impl Cluster {
         self.kill_process.as_ref()
     }
 
+    pub(crate) fn places_of_stalls(&self) -> Option<&[String]> {
+        if let Stalls::At(names) = &self.keys.stalls { Some(names) } else { None }
+    }
+
     pub(crate) const fn work_limit(&self) -> Duration {
         self.keys.work_limit
     }
@@ -463,7 +467,6 @@ impl Cluster {
         system.date =
             self.keys.unix_time.map(|seconds| std::time::Duration::from_secs(seconds.into()));
         system.known = self.keys.search.iter().flat_map(|it| it.known.clone()).flatten().collect();
-        system.has_stalls = self.keys.stalls;
         system.shares_starts = self.keys.snapshot != Some(false);
         system.declined = self.keys.decline.iter().cloned().collect();
         system.directory = std::path::absolute(&self.keys.folder).unwrap_or_default();

@@ -271,6 +271,13 @@ impl Machines {
         }
         system.has_logs = has_logs.into();
         system.end_of_load = self.end_of_load();
+        // They end with the last operations, so that a busy machine can recover. The load of a job means nothing.
+        let keys = &self.cluster.keys;
+        let has_end = system.end_of_load > keys.start_up && !self.has_job();
+        let end =
+            if has_end { system.end_of_load + keys.timescale } else { self.inner.setup().horizon };
+        system.time_of_stalls =
+            (!keys.stalls.are_off()).then(|| Time::ZERO + keys.start_up..Time::ZERO + end);
         // A fault that waits for a disk event would take a read for one.
         system.tells_of_reads = !faults.iter().any(|spec| matches!(spec.when, When::On { .. }));
         Ok(Arc::new(system))
@@ -286,7 +293,7 @@ impl Machines {
             && !self.inner.setup().faults.iter().any(is_early);
         let clients = self.cluster.client_programs().len();
         shares.then(|| Sharing {
-            key: Digest::of(&(self.identity(), seed, clients, keys.stalls)),
+            key: Digest::of(&(self.identity(), seed, clients)),
             records: purpose == Purpose::Search,
         })
     }

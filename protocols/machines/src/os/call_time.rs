@@ -8,11 +8,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use sim_core::digest::Digest;
-use sim_core::machine::Act;
-
 use super::threads::Thread;
-use crate::logs::tell;
 
 const CALL_TIME: Duration = Duration::from_micros(1);
 const BATCH: u64 = 256;
@@ -28,10 +24,6 @@ const TIMER_SLACK: Duration = Duration::from_micros(50);
 
 /// A thread that does nothing but sleep for less than this is polling.
 const SHORT_SLEEP: Duration = Duration::from_micros(200);
-
-/// In half of the processes, one in so many writes is followed by a stall, of up to this part of the timescale.
-const STALL_ODDS: u64 = 16;
-const STALLS_IN_A_TIMESCALE: u64 = 50;
 
 /// What a thread has done without waiting. An allocator may read the clock, so this takes no lock.
 #[derive(Default)]
@@ -98,26 +90,7 @@ impl Thread {
         }
     }
 
-    /// Ends a write. On a busy machine its thread may now lose the processor for longer than an answer takes.
-    pub(super) fn may_stall(&self) {
-        let (tree, system) = (&self.tree, self.machine().system());
-        let is_busy = system.has_stalls && tree.seed.is_multiple_of(2);
-        // A single thread has no other to race with.
-        if !is_busy || tree.started.load(Relaxed) < 2 || std::thread::panicking() {
-            return;
-        }
-
-        let bits = Digest::of(&(tree.seed, tree.writes.fetch_add(1, Relaxed)));
-        if bits.is_multiple_of(STALL_ODDS) {
-            let time = Duration::from_nanos(
-                bits % (system.timescale().as_nanos() / STALLS_IN_A_TIMESCALE),
-            );
-            tell(|| Act::Other(format!("has a thread that stalls for {time:.1?} after a write")));
-            self.spend(time);
-        }
-    }
-
-    fn spend(&self, time: Duration) {
+    pub(super) fn spend(&self, time: Duration) {
         // A panic ends the process with this step, so what its destructors write must be within that.
         if self.is_kernel() || std::thread::panicking() && time == CALL_TIME {
             return;

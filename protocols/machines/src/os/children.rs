@@ -169,6 +169,7 @@ impl Processes for Thread {
         let transient = lock(&self.process.descriptors).transient.clone();
         transient.into_iter().for_each(|fd| self.discard(fd));
         lock(&self.process.alarms).remove_created();
+        *lock(&self.process.stalls) = Default::default();
 
         let path = &executable.path;
         self.process.inherited().executable = path.canonicalize().unwrap_or_else(|_| path.clone());

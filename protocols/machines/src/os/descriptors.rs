@@ -326,7 +326,10 @@ impl Descriptors for Thread {
                 return Ok(size_of::<u64>());
             }
             Kind::Real(_) => std::io::Write::write_all(&mut std::io::stderr(), bytes)?,
-            Kind::Output(stream) => self.print(*stream, bytes),
+            Kind::Output(stream) => {
+                self.print(*stream, bytes);
+                self.may_stall();
+            }
             Kind::Random | Kind::Null | Kind::Zero => {}
             Kind::Epoll(_) | Kind::Signals(_) => return Err(Errno(EINVAL)),
         }

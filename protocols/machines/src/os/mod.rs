@@ -10,6 +10,8 @@ mod process;
 mod tree;
 mod threads;
 mod call_time;
+mod code;
+mod stalls;
 mod futex;
 mod descriptors;
 mod epoll;

@@ -9,6 +9,7 @@ use synod_tracer::{Ending, RealProcess, Relatives, Signal};
 use super::alarms::Alarms;
 use super::descriptors::Table;
 use super::futex::Futexes;
+use super::stalls::Stalls;
 use crate::lock;
 
 /// The parent of the first process, and of orphans. It stands for the supervisor of the machine.
@@ -22,6 +23,7 @@ pub(super) struct Process {
     pub(super) descriptors: Mutex<Table>,
     pub(super) futexes: Mutex<Futexes>,
     pub(super) alarms: Mutex<Alarms>,
+    pub(super) stalls: Mutex<Stalls>,
     inherited: Mutex<Inherited>,
     life: Mutex<Life>,
 }
@@ -61,6 +63,7 @@ impl Process {
             descriptors: Mutex::new(descriptors),
             futexes: Mutex::default(),
             alarms: Mutex::default(),
+            stalls: Mutex::default(),
             inherited: Mutex::new(inherited),
             life: Mutex::default(),
         })

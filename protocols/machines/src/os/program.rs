@@ -168,6 +168,14 @@ impl Programs for Thread {
         Some([self.reading(Clock::Wall), self.reading(Clock::Monotonic)])
     }
 
+    fn new_breakpoints(&self) -> Vec<usize> {
+        self.due_breakpoints()
+    }
+
+    fn reach(&self, address: usize) {
+        self.stall_at(address);
+    }
+
     fn interrupt(&self) {
         self.is_interrupted.store(true, Relaxed);
         self.waker.wake_by_ref();

@@ -323,6 +323,10 @@ pub trait Files {
 pub trait Programs {
     /// Called before the real thread runs. Returns the wall clock and the monotonic one, unless the process has ended.
     fn resume(&self) -> Option<[Duration; 2]>;
+    /// Called after that. Returns the instructions at which any thread of the process is to stop once.
+    fn new_breakpoints(&self) -> Vec<usize>;
+    /// Hears that this thread has stopped at one of those. It may wait here.
+    fn reach(&self, address: usize);
     /// Called by any thread. Until this one resumes, its waits fail with `EINTR`.
     fn interrupt(&self);
     /// Waits until the futex at an address is woken.

@@ -41,6 +41,8 @@ pub trait RealProcess: Send + Sync {
     fn id(&self) -> u32;
     /// The number of its threads.
     fn threads(&self) -> usize;
+    /// The file that it executes, and the address of that file's entry point in its memory.
+    fn executable(&self) -> Option<(File, usize)>;
     /// Gives it a signal, which it handles once it runs again.
     fn send(&self, signal: Signal);
     /// Whether it has said that it will not wait for its children.

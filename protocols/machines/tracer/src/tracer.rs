@@ -21,7 +21,7 @@
 //!
 //! It leaves out the following:
 //!
-//! - No thread is preempted between two calls, so a data race there is not found.
+//! - Between two calls, a thread is preempted only at the `breakpoints` that the system asks for.
 //! - Computing takes no simulated time, and a timer of processor time never expires.
 //! - A process cannot be stopped by a signal, and has no namespaces or mounts. Such a call is refused by its name.
 
@@ -49,6 +49,7 @@ pub(crate) mod own_traps;
 mod pages;
 mod spinning;
 mod wakes;
+mod breakpoints;
 mod signals;
 mod masks;
 mod identity;
@@ -127,7 +128,7 @@ impl Traced {
     pub fn start(&mut self, os: &dyn Os) -> Result {
         let Launched { child, tracee, auxiliary } = self.first.take().expect("it starts once");
         launch::fill_auxiliary_vector(&tracee, auxiliary, os)?;
-        let process = Process::new(&self.tree, child, Default::default(), os);
+        let process = Process::new(&self.tree, child, Default::default(), Default::default(), os);
         Thread::spawn(os, &process, tracee, &[], [0; 2]).map(drop)
     }
 

@@ -19,6 +19,7 @@ mod simpler;
 mod settings;
 mod single;
 mod storm;
+mod stalls;
 mod written;
 mod trial;
 mod passes;

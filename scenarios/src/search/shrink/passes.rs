@@ -23,6 +23,7 @@ impl Shrinker<'_> {
         if self.policy.shrinks_requests_first && self.has_listed_operations() {
             for pass in [
                 Self::cut_tail,
+                Self::thin_stalls,
                 Self::cut_head,
                 Self::thin_faults,
                 Self::name_targets,
@@ -31,6 +32,7 @@ impl Shrinker<'_> {
                 self.pass(pass);
             }
         }
+        self.pass(Self::thin_stalls);
 
         // Shorter runs make each later try of a program cheaper.
         while self.task.point.simulation.facts().slowness > 1 {

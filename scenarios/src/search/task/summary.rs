@@ -43,7 +43,7 @@ pub fn warnings(found: &SearchResult) -> Vec<String> {
 
 /// What follows the number of runs in a summary.
 pub fn details(found: &SearchResult, has_clients: bool) -> String {
-    let Evidence { succeeded, failed, hung, restarts, calm_phases, .. } = found.evidence;
+    let Evidence { succeeded, failed, hung, restarts, calm_phases, stalls, .. } = found.evidence;
     let mut text = String::new();
     if found.runs == 0 {
         return text;
@@ -61,6 +61,9 @@ pub fn details(found: &SearchResult, has_clients: bool) -> String {
     }
     if let Some(runs) = found.first_boots {
         text += &format!("; runs with faults in the first boot: {runs}");
+    }
+    if stalls > 0 {
+        text += &format!("; stalls of threads: {stalls}");
     }
     text
 }

@@ -25,6 +25,10 @@ pub struct Evidence {
     pub broadcasts: u64,
     /// The writes and syncs during the start-up.
     pub early_writes: u64,
+    /// How often a thread of a file's machine stalled.
+    pub stalls: u64,
+    /// The names of the places at which that happened in one run.
+    pub stalled: BTreeSet<String>,
     /// The digest of all that the machines of one run have sent and reported.
     pub contents: u64,
     /// Whether one run has gone on from a copy of an earlier boot. That depends on the threads, so no report has it.
@@ -94,6 +98,7 @@ impl Evidence {
         self.early_calls += later.early_calls;
         self.broadcasts += later.broadcasts;
         self.early_writes += later.early_writes;
+        self.stalls += later.stalls;
         for (kind, runs) in later.injected {
             *self.injected.entry(kind).or_default() += runs;
         }

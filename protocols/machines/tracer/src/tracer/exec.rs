@@ -60,7 +60,8 @@ impl Thread {
             std::iter::from_fn(|| self.take_pending(u64::MAX)).map(|it| it.number).collect();
         lock(&self.process.threads).remove(&self.os.thread_id());
         self.process.end(State::Gone);
-        self.process = Process::new(&self.process.tree, child, signals, &*self.os);
+        self.process =
+            Process::new(&self.process.tree, child, signals, Default::default(), &*self.os);
         self.os.execute(&executable);
         self.process.add(&self.os, tracee, pending);
         (self.tracee, self.join_word, self.robust_list) = (tracee, 0, 0);

@@ -72,7 +72,8 @@ impl Thread {
             copy_process(&self.tracee, [flags, stack, locals]).map_err(no_room)?;
 
         let signals = lock(&self.process.signals).of_child();
-        let process = Process::new(&self.process.tree, child, signals, &*os);
+        let replaced = self.process.replaced.clone();
+        let process = Process::new(&self.process.tree, child, signals, replaced, &*os);
         let [parent_word, child_word, join_word] = words(arguments);
         let id =
             Self::spawn(&*os, &process, tracee, &[child_word], [join_word, 0]).map_err(no_room)?;

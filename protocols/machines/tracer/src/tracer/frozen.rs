@@ -133,7 +133,7 @@ impl Frozen {
         pinned.attract(tracee.thread);
         let (child, tracee) = copy(tracee)?;
         self.tree.cycles.store(*cycles, Relaxed);
-        let process = Process::new(&self.tree, child, signals.of_child(), os);
+        let process = Process::new(&self.tree, child, signals.of_child(), Default::default(), os);
         let traced = Traced { tree: Arc::clone(&self.tree), first: None, _pinned: pinned };
         Thread::spawn(os, &process, tracee, &[], *words)?;
         Ok(traced)

@@ -9,9 +9,10 @@ use std::io;
 use std::sync::atomic::{AtomicU64, AtomicUsize};
 use std::sync::{Arc, Mutex, Weak};
 
-use libc::c_int;
+use libc::{AT_ENTRY, c_int};
 
 use super::aio::Contexts;
+use super::breakpoints::Replaced;
 use super::child::Child;
 use super::frozen::Copied;
 use super::lock;
@@ -20,6 +21,7 @@ use super::tracee::Tracee;
 use super::vdso::Vdso;
 use crate::os::{Ending, Os};
 use crate::processes::{RealProcess, Signal};
+use crate::tape;
 
 pub(super) struct Tree {
     pub(super) vdso: Vdso,
@@ -74,6 +76,7 @@ pub(super) struct Process {
     pub(super) contexts: Mutex<Contexts>,
     /// The calls of its threads that have woken nobody.
     pub(super) idle_wakes: AtomicU64,
+    pub(super) replaced: Replaced,
 }
 
 /// A thread, as the others see it.
@@ -90,7 +93,13 @@ pub(super) struct Member {
 
 impl Process {
     /// It becomes the real one of the process of `os`.
-    pub(super) fn new(tree: &Arc<Tree>, child: Child, signals: Signals, os: &dyn Os) -> Arc<Self> {
+    pub(super) fn new(
+        tree: &Arc<Tree>,
+        child: Child,
+        signals: Signals,
+        replaced: Replaced,
+        os: &dyn Os,
+    ) -> Arc<Self> {
         let process = Arc::new(Self {
             tree: Arc::clone(tree),
             child,
@@ -99,6 +108,7 @@ impl Process {
             state: Mutex::new(State::Running),
             contexts: Mutex::default(),
             idle_wakes: AtomicU64::new(0),
+            replaced,
         });
         os.set_real(Arc::<Self>::downgrade(&process));
 
@@ -135,6 +145,14 @@ impl RealProcess for Process {
 
     fn threads(&self) -> usize {
         lock(&self.threads).len()
+    }
+
+    fn executable(&self) -> Option<(File, usize)> {
+        let file = File::open(format!("/proc/{}/exe", tape::real_id(self.child.id()))).ok()?;
+        let vector = tape::read_proc(self.id(), "auxv").ok()?;
+        let words = Vec::from_iter(vector.as_chunks().0.iter().copied().map(usize::from_ne_bytes));
+        let [_, entry] = words.as_chunks().0.iter().find(|[key, _]| *key == AT_ENTRY as usize)?;
+        Some((file, *entry))
     }
 
     fn send(&self, signal: Signal) {

@@ -12,6 +12,7 @@ use std::mem;
 
 use libc::{PTRACE_GETFPREGS, SIGKILL, SIGTRAP, user_fpregs_struct, user_regs_struct};
 
+use super::breakpoints::INT3;
 use super::pages;
 use super::signals::bit;
 use super::tracee::{SYSCALL, Stop, Tracee};
@@ -127,9 +128,9 @@ fn is_idle_round(tracee: &mut Tracee, steps: usize) -> Result<bool, Probe> {
 
 fn step(tracee: &mut Tracee) -> Result<(), Probe> {
     // The first two would copy the flag for single steps, and so leave a mark of the probe. After the third, Linux would
-    // take that flag for the program's own, and never clear it.
+    // take that flag for the program's own, and never clear it. The trap of a breakpoint would pass for that of the step.
     let instruction = tracee.instruction();
-    if instruction.starts_with(&SYSCALL) || matches!(instruction[0], PUSHF | POPF) {
+    if instruction.starts_with(&SYSCALL) || matches!(instruction[0], PUSHF | POPF | INT3) {
         return Err(Probe::Works);
     }
     match tracee.step() {

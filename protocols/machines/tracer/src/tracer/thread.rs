@@ -47,6 +47,8 @@ pub(crate) struct Thread {
 enum Reason {
     Calls,
     Spins,
+    /// A breakpoint.
+    Reaches(usize),
     Killed(c_int),
     OutOfMemory,
     OutOfTime,
@@ -97,6 +99,7 @@ impl Thread {
             && let Some(clocks @ [_, monotonic]) = self.os.resume()
         {
             self.process.tree.vdso.set(clocks);
+            self.set_breakpoints();
             match self.run(monotonic) {
                 Reason::Calls => {
                     if self.process.tree.vdso.reads_left() < 0 {
@@ -109,6 +112,7 @@ impl Thread {
                     }
                 }
                 Reason::Spins => self.take_nap(),
+                Reason::Reaches(address) => self.os.reach(address),
                 Reason::Killed(signal) => self.die_of(signal),
                 Reason::OutOfMemory => self.os.exhaust_memory(),
                 Reason::OutOfTime => {}
@@ -212,6 +216,9 @@ impl Thread {
                     if counter_reads == COUNTER_READS {
                         return Reason::Spins;
                     }
+                }
+                Stop::Signal(SIGTRAP) if let Some(address) = self.take_breakpoint() => {
+                    return Reason::Reaches(address);
                 }
                 // Linux would free its memory, which still has the list of its robust mutexes.
                 Stop::Signal(number) if lock(&self.process.signals).is_fatal(number) => {
