@@ -18,6 +18,7 @@ mod anomaly;
 pub(crate) mod assertions;
 mod orders;
 mod patterns;
+pub(crate) mod signs;
 mod prepare;
 mod upgrade;
 mod evidence;

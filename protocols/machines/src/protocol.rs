@@ -4,6 +4,7 @@ mod life;
 mod faults;
 mod client;
 mod lines;
+mod signs;
 mod job;
 
 use std::cell::RefCell;
@@ -103,6 +104,8 @@ pub struct Hosted {
     exit: Option<String>,
     /// The first panic that one of its programs has printed without an excuse.
     panic: Option<String>,
+    /// The term that it has said to lead.
+    leads: Option<u64>,
 }
 
 impl Hosted {
@@ -122,6 +125,7 @@ impl Hosted {
             system.run().counts.early_calls = system.work.calls_of_run();
         }
         let resend = self.flush(ctx);
+        self.review_role(ctx);
         let next = sleep
             .and_then(|sleep| self.now.checked_add(span(sleep)))
             .into_iter()
@@ -179,7 +183,10 @@ impl Hosted {
             match output {
                 Output::Send(to, packet) => self.send(to, packet, ctx),
                 Output::Stray(datagram) => self.note_lookup(&datagram, ctx),
-                Output::Note(note) => self.indicate(note, ctx),
+                Output::Note(note) => {
+                    self.indicate(note.clone(), ctx);
+                    self.read_signs(&note, ctx);
+                }
                 Output::Log(line) => ctx.tell(line),
                 Output::Ended(result) => self.end_operation(result, ctx),
                 Output::Answer(line) => self.take_answer(&line, ctx),
@@ -419,6 +426,7 @@ impl Protocol for Hosted {
             is_wiped: false,
             exit: None,
             panic: None,
+            leads: None,
         }
     }
 

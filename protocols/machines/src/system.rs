@@ -161,6 +161,8 @@ pub(crate) struct Run {
 
     /// These are kept only for a file.
     pub(crate) has_killed_a_process: bool,
+    /// The highest term that has had a leader.
+    pub(crate) term: u64,
     /// The machines whose command runs once, and has succeeded.
     pub(crate) done_once: NodeSet,
     /// Of all that was sent and printed.

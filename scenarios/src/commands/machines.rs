@@ -37,8 +37,7 @@ pub(super) fn admit<'a>(points: impl IntoIterator<Item = &'a Point>) -> Result<(
         permit::admit();
         let Some(programs) = point.simulation.programs() else { continue };
         let faults = &point.simulation.setup().faults;
-        let checked =
-            faults.iter().try_for_each(|spec| Policy::of(point.entry).check(&spec.fault, point));
+        let checked = faults.iter().try_for_each(|spec| Policy::of(point.entry).check(spec, point));
         checked
             .map_err(|reason| point.names().shown(&reason))
             .and_then(|()| programs.admit())

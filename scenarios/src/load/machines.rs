@@ -23,7 +23,7 @@ pub(crate) const JOB: &str = "job";
 pub(crate) const INCIDENT: &str = "incident";
 
 /// The keys that such a file has at its top, and that belong to its protocol.
-pub(crate) const KEYS: [&str; 29] = [
+pub(crate) const KEYS: [&str; 31] = [
     "machine",
     "client",
     JOB,
@@ -39,6 +39,8 @@ pub(crate) const KEYS: [&str; 29] = [
     "start_up",
     "routing",
     "all_serve",
+    "leader",
+    "follower",
     "never",
     "sometimes",
     "grace",

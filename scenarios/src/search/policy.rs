@@ -1,6 +1,7 @@
 //! What a search may do to the code under test, and what it can see of it.
 
-use sim_core::fault::{Exit, Fault, FaultKind as Kind, When};
+use sim_core::fault::{Exit, Fault, FaultKind as Kind, FaultSpec, When};
+use sim_core::protocol_event::ProtocolEventKind as Event;
 use sim_core::simulation::Entry;
 use sim_core::target::Target;
 use sim_core::time::Duration;
@@ -89,10 +90,14 @@ impl Policy {
     }
 
     /// Refuses a written fault that would not do what its words say.
-    pub(crate) fn check(&self, fault: &Fault, point: &Point) -> Result<(), String> {
+    pub(crate) fn check(&self, spec: &FaultSpec, point: &Point) -> Result<(), String> {
+        let (fault, programs) = (&spec.fault, point.simulation.programs());
         let is_role = |target: &Target| {
             matches!(target, Target::Leader | Target::Followers | Target::LeaderRegion)
         };
+
+        let needs_leader = fault.targets().iter().any(is_role)
+            || matches!(spec.when, When::On { landmark: Event::Leader | Event::Follower, .. });
 
         let reason = if self.unsupported.contains(&fault.kind()) {
             "this kind needs a `Protocol`"
@@ -102,8 +107,12 @@ impl Policy {
             NO_SIGNALS
         } else if !self.sees_inside && matches!(fault, Fault::Crash { keeps: Some(_), .. }) {
             "their files draw their own losses; remove `keeps`"
-        } else if !self.sees_inside && fault.targets().iter().any(is_role) {
+        } else if !self.sees_inside && spec.matches.is_some() && programs.is_none() {
+            "only a file of machines can wait for a line"
+        } else if !self.sees_inside && needs_leader && programs.is_none() {
             "Synod does not know their leader; name a node, or `random`"
+        } else if needs_leader && programs.is_some_and(|it| !it.knows_leader()) {
+            "Synod does not know their leader; name a host, or give the line that a new leader prints, as in leader=\"became leader\""
         } else {
             return Ok(());
         };

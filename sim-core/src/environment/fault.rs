@@ -490,6 +490,8 @@ pub struct FaultSpec {
     pub each: Ratio,
     /// Time of the first occurrence.
     pub when: When,
+    /// Regular expression for the printed line, if it waits for one.
+    pub matches: Option<String>,
     /// Interval until the next occurrence, drawn anew each time; `None` for a single occurrence.
     pub every: Option<DurationRange>,
     /// Rate of further occurrences, as a Poisson process; excludes `every`.
@@ -521,7 +523,8 @@ impl FaultSpec {
         let (chance, each) = (Ratio::ALWAYS, Ratio::ALWAYS);
         let (every, rate, until, lasts) = (None, None, None, None);
         let (permanent, tolerated) = (false, false);
-        Self { fault, chance, each, when, every, rate, until, lasts, permanent, tolerated }
+        let matches = None;
+        Self { fault, chance, each, when, matches, every, rate, until, lasts, permanent, tolerated }
     }
 
     /// Returns the same entry with a duration of `span`.

@@ -65,6 +65,9 @@ pub trait Programs: Send + Sync {
     /// Returns whether it has clients.
     fn has_clients(&self) -> bool;
 
+    /// Returns whether its file says by which line a machine becomes the leader.
+    fn knows_leader(&self) -> bool;
+
     /// Returns what its file says of its search.
     fn search(&self) -> SearchKeys;
 

@@ -110,6 +110,11 @@ pub enum ProtocolEvent {
     RareWrite,
     /// A machine has written or synced during the start-up of the run.
     EarlyWrite,
+    /// A machine has printed a line for which a fault waits.
+    Line {
+        /// The place of that fault in the schedule.
+        fault: u32,
+    },
 }
 
 /// Protocol event, as used by triggers and tables.
@@ -164,6 +169,8 @@ pub enum ProtocolEventKind {
     RareWrite,
     /// A machine writes or syncs during the start-up of the run.
     EarlyWrite,
+    /// A machine prints a line that the fault's `matches` describes.
+    Line,
 }
 
 impl ProtocolEvent {
@@ -193,6 +200,7 @@ impl ProtocolEvent {
             Self::Broadcast => ProtocolEventKind::Broadcast,
             Self::RareWrite => ProtocolEventKind::RareWrite,
             Self::EarlyWrite => ProtocolEventKind::EarlyWrite,
+            Self::Line { .. } => ProtocolEventKind::Line,
         }
     }
 }

@@ -316,6 +316,7 @@ impl Ledger {
             | ProtocolEvent::Broadcast
             | ProtocolEvent::RareWrite
             | ProtocolEvent::EarlyWrite
+            | ProtocolEvent::Line { .. }
             | ProtocolEvent::Marked { .. } => {}
         }
     }

@@ -215,6 +215,7 @@ impl<'a> Nemesis<'a> {
                 && entry.alive
                 && now >= Time::ZERO + since
                 && kind == event.kind()
+                && !matches!(event, ProtocolEvent::Line { fault: meant } if meant as usize != fault)
                 && entry.heard < nth
             {
                 entry.heard += 1;
@@ -301,7 +302,8 @@ impl<'a> Nemesis<'a> {
             on @ When::On { .. } => (on, Some(self.entries[strike.fault].until.since(Time::ZERO))),
         };
         let lasts = self.length(strike).map(DurationRange::exactly);
-        FaultSpec { until, lasts, permanent: spec.permanent, ..FaultSpec::when(when, fault) }
+        let (matches, permanent) = (spec.matches.clone(), spec.permanent);
+        FaultSpec { until, lasts, matches, permanent, ..FaultSpec::when(when, fault) }
     }
 
     /// A strike struck: keeps what it leaves behind, and says under which number.

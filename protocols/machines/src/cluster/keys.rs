@@ -71,6 +71,14 @@ pub(super) struct Keys {
     /// Whether each host that the clients ask must serve them; false for followers that reject, and for standbys.
     #[schemars(extend("x-drawn" = false))]
     pub(super) all_serve: bool,
+    /// Regular expression for the line with which a machine becomes the leader. A group in it gives the term.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) leader: Option<String>,
+    /// Regular expression for the line with which a leader steps down.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) follower: Option<String>,
     /// Regular expressions that no printed line may match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-drawn" = false))]
@@ -145,6 +153,8 @@ impl Default for Keys {
             start_up: Duration::from_secs(1),
             routing: Routing::Failover,
             all_serve: true,
+            leader: None,
+            follower: None,
             never: Vec::new(),
             sometimes: Vec::new(),
             grace: None,

@@ -12,6 +12,7 @@ use sim_core::settings::ConfigError;
 use sim_core::time::Duration;
 
 use super::keys::{Client, Group, Keys, Stalls, Workload};
+use super::signs::Signs;
 use super::words::{Command, Scalar, Values, is_name, is_used, placeholders, without_value};
 use super::{assertions, history, patterns};
 use crate::hosts::address;
@@ -53,6 +54,7 @@ pub(crate) struct Cluster {
     pub(super) asked: Vec<NodeId>,
     pub(super) never: Vec<Regex>,
     pub(super) sometimes: Vec<Regex>,
+    pub(crate) signs: Signs,
     pub(crate) job: Option<Job>,
     kill_process: Option<Regex>,
     pub(super) errors: Vec<ConfigError>,
@@ -68,6 +70,7 @@ impl Cluster {
             asked: Vec::new(),
             never: Vec::new(),
             sometimes: Vec::new(),
+            signs: Signs::default(),
             job: None,
             kill_process: None,
             errors: Vec::new(),
@@ -85,6 +88,7 @@ impl Cluster {
         }
         cluster.never = cluster.patterns("never", &keys.never);
         cluster.sometimes = cluster.patterns("sometimes", &keys.sometimes);
+        cluster.add_signs(faults);
         match keys.kill_process.as_deref().map(Regex::new).transpose() {
             Ok(pattern) => cluster.kill_process = pattern,
             Err(error) => {
@@ -399,16 +403,19 @@ impl Cluster {
     fn patterns(&mut self, key: &str, written: &[String]) -> Vec<Regex> {
         let mut patterns = Vec::new();
         for (place, text) in written.iter().enumerate() {
-            let path = format!("{key}[{place}]");
-            match Regex::new(text) {
-                Ok(pattern) if pattern.is_match("") => {
-                    self.refuse(&path, "this matches every line");
-                }
-                Ok(pattern) => patterns.push(pattern),
-                Err(error) => self.refuse(&path, format!("this is no regular expression: {error}")),
-            }
+            patterns.extend(self.pattern(&format!("{key}[{place}]"), text));
         }
         patterns
+    }
+
+    /// One for printed lines.
+    pub(super) fn pattern(&mut self, path: &str, text: &str) -> Option<Regex> {
+        match Regex::new(text) {
+            Ok(pattern) if pattern.is_match("") => self.refuse(path, "this matches every line"),
+            Ok(pattern) => return Some(pattern),
+            Err(error) => self.refuse(path, format!("this is no regular expression: {error}")),
+        }
+        None
     }
 
     pub(crate) fn name(&self, node: NodeId) -> Option<&str> {

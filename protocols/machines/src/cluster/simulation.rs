@@ -279,7 +279,9 @@ impl Machines {
         system.time_of_stalls =
             (!keys.stalls.are_off()).then(|| Time::ZERO + keys.start_up..Time::ZERO + end);
         // A fault that waits for a disk event would take a read for one.
-        system.tells_of_reads = !faults.iter().any(|spec| matches!(spec.when, When::On { .. }));
+        let awaits_event =
+            |spec: &FaultSpec| matches!(spec.when, When::On { .. }) && spec.matches.is_none();
+        system.tells_of_reads = !faults.iter().any(awaits_event);
         Ok(Arc::new(system))
     }
 
@@ -480,6 +482,10 @@ impl Programs for Machines {
 
     fn has_clients(&self) -> bool {
         self.cluster.keys.client.is_some()
+    }
+
+    fn knows_leader(&self) -> bool {
+        self.cluster.keys.leader.is_some()
     }
 
     fn search(&self) -> SearchKeys {

@@ -83,10 +83,15 @@ impl Thread {
         }
     }
 
-    /// Ends a call that may have changed the disk. It is paid for at once, so that a fault can come before the next.
+    /// Ends a call for which a fault can wait. It is paid for at once, so that the fault comes before the next.
+    pub(super) fn pay_for_event(&self) {
+        self.spend(CALL_TIME);
+    }
+
+    /// The same for a call that may have changed the disk.
     pub(super) fn pay_for_change(&self) {
         if self.machine().lock().disk.has_event {
-            self.spend(CALL_TIME);
+            self.pay_for_event();
         }
     }
 

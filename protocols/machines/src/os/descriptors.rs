@@ -327,7 +327,9 @@ impl Descriptors for Thread {
             }
             Kind::Real(_) => std::io::Write::write_all(&mut std::io::stderr(), bytes)?,
             Kind::Output(stream) => {
-                self.print(*stream, bytes);
+                if self.print(*stream, bytes) {
+                    self.pay_for_event();
+                }
                 self.may_stall();
             }
             Kind::Random | Kind::Null | Kind::Zero => {}

@@ -49,22 +49,24 @@ impl Thread {
         self.tree.program.as_ref().expect("only a program makes this call")
     }
 
-    pub(super) fn print(&self, stream: usize, bytes: &[u8]) {
+    /// Returns whether one of the lines is an event.
+    pub(super) fn print(&self, stream: usize, bytes: &[u8]) -> bool {
         let (machine, system) = (self.machine(), self.machine().system());
         if system.cluster.is_some() && !self.has_room_for(bytes) {
-            return;
+            return false;
         }
 
         let id = machine.lock().id;
         let is_of_client = stream == 0 && !system.is_node(id);
         let is_of_command = system.cluster.as_ref().is_some_and(|cluster| cluster.has_commands());
-        let mut console = lock(&self.program().console);
+        let (mut console, mut has_event) = (lock(&self.program().console), false);
         for text in console.write(stream, bytes) {
             if stream == REPORTS {
                 machine.lock().outputs.push(Output::Report(text));
             } else if is_of_client && (is_of_command || text.trim_start().starts_with('{')) {
                 machine.lock().outputs.push(Output::Answer(text));
             } else {
+                has_event |= system.cluster.as_ref().is_some_and(|it| it.signs.is_event(&text));
                 let actor = Uncompared(crate::logs::actor());
                 let note = Note::Record(Value::of(Line { node: id.index(), text, actor }));
                 system.seen().recorded.insert(std::any::type_name::<Line>());
@@ -72,6 +74,7 @@ impl Thread {
             }
         }
         machine.lock().outputs.extend(console.take_new_panic().map(Output::Panic));
+        has_event
     }
 
     /// Counts output towards the limit of a run, and fails the run beyond that.

@@ -61,7 +61,9 @@ fn strike(spec: &FaultSpec) -> String {
             let name = serde_json::to_value(landmark).unwrap_or_default();
             let late = if after.is_zero() { String::new() } else { format!("{after} after ") };
             let from = if since.is_zero() { String::new() } else { format!(" since {since}") };
-            format!("{late}on {} number {nth}{from}", name.as_str().unwrap_or_default())
+            let line = spec.matches.as_ref().map(|text| format!(" that matches {text:?}"));
+            let line = line.unwrap_or_default();
+            format!("{late}on {} number {nth}{line}{from}", name.as_str().unwrap_or_default())
         }
     };
     let lasts = spec.lasts.map(|lasts| format!(" for {lasts}")).unwrap_or_default();

@@ -63,7 +63,7 @@ pub(crate) fn read(task: &Task) -> Result<(Scenario, Option<Vec<&'static str>>),
         scenario::open(&[reference], &edits, false).map_err(|error| error.to_string())?;
     let scenario = scenarios.remove(0);
     for spec in &scenario.points[0].simulation.setup().faults {
-        policy.check(&spec.fault, &scenario.points[0])?;
+        policy.check(spec, &scenario.points[0])?;
     }
     if kinds.contains(&STOP) && !policy.is_slow(&scenario.points[0]) {
         return Err(format!("`{STOP}` does not apply to closures: {NO_SIGNALS}"));

@@ -54,6 +54,7 @@ keys! {
     at: DurationRange,
         "time of the first occurrence, or a range from which it is drawn", "or `on`";
     on: ProtocolEventKind, "protocol event that triggers the fault", "or `at`";
+    matches: String, "with on = \"line\", regular expression for the line that a program prints", "needed";
     nth: u32, "occurrence of the event, counted over all nodes; for an incident, number of the request to its host", "1";
     since: Duration, "time from which the occurrences of the event are counted", "0ms";
     after: Duration, "delay after the event", "0ms";
@@ -116,9 +117,10 @@ keys! {
 }
 
 /// The keys that say when, which every kind has.
-const WHEN: [&str; 11] = [
+const WHEN: [&str; 12] = [
     "at",
     "on",
+    "matches",
     "nth",
     "since",
     "after",

@@ -137,8 +137,8 @@ impl World<'_> {
     pub(super) fn review_leader(&mut self) {
         let is_paused =
             |node: NodeId| self.nodes[node.index()].faults.as_ref().is_some_and(|it| it.pauses > 0);
-        if self.facts.has_controller {
-            // A primary needs no majority.
+        if self.facts.has_controller || self.facts.is_machine {
+            // A primary needs no majority, and of a machine only its own claim is known.
             let primaries = self.ledger.claimants().filter(|node| !is_paused(*node)).count();
             self.ledger.set_two_leaders(self.now, primaries > 1);
             return self.ledger.set_led(self.now, primaries > 0);

@@ -7,6 +7,7 @@ use super::{Keys, WHEN};
 use crate::environment::adversary::AttackSpec;
 use crate::environment::link_fault::LinkFault;
 use crate::environment::target::{Target, Targets};
+use crate::interface::protocol_event::ProtocolEventKind;
 use crate::values::clock::DRIFT_PPM;
 use crate::values::rng::Ratio;
 use crate::values::time::Duration;
@@ -23,6 +24,7 @@ impl Keys {
         let stray = |key: &&str| match *key {
             key if self.kind == FaultKind::Incident => !knobs.contains(&key),
             "nth" | "since" | "after" => self.on.is_none(),
+            "matches" => self.on != Some(ProtocolEventKind::Line),
             "every" => self.on.is_some() || self.rate.is_some(),
             "rate" => self.on.is_some(),
             "permanent" => momentary,
@@ -301,6 +303,9 @@ impl TryFrom<Keys> for FaultSpec {
         if has_source && keys.on.is_none() {
             return Err("`source` is the node that has an event, so the fault needs `on`".into());
         }
+        if keys.on == Some(ProtocolEventKind::Line) && keys.matches.is_none() {
+            return Err("on = \"line\" needs `matches`, e.g. matches = \"saved snapshot\"".into());
+        }
         if keys.every.is_some_and(|every| every.min.is_zero()) {
             return Err("`every` must be greater than 0".into());
         }
@@ -321,6 +326,7 @@ impl TryFrom<Keys> for FaultSpec {
             return Err("swizzle-clog needs `for`, e.g. for = \"2s\"".into());
         }
         Ok(Self {
+            matches: keys.matches,
             every: keys.every,
             rate: keys.rate,
             until: keys.until,

@@ -17,6 +17,7 @@ impl From<FaultSpec> for Keys {
             }
         }
         (keys.every, keys.rate, keys.until) = (spec.every, spec.rate, spec.until);
+        keys.matches = spec.matches;
         keys.permanent = spec.permanent.then_some(true);
         keys.tolerated = spec.tolerated.then_some(true);
         keys.chance = (!spec.chance.is_always()).then_some(spec.chance);

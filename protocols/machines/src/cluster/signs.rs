@@ -1,0 +1,77 @@
+//! The printed lines that are events: those for which faults wait, and those that tell who leads.
+
+use regex_lite::Regex;
+use sim_core::fault::FaultSpec;
+use sim_core::machine::Evidence;
+
+use super::Cluster;
+use crate::system::Run;
+
+#[derive(Default)]
+pub(crate) struct Signs {
+    leader: Option<Regex>,
+    follower: Option<Regex>,
+    /// Each with the place of its fault.
+    awaited: Vec<(u32, Regex)>,
+}
+
+/// What a line says of the role of its machine.
+pub(crate) enum Role {
+    /// With its term, if the line has that.
+    Leader(Option<u64>),
+    Follower,
+}
+
+impl Signs {
+    pub(crate) fn role(&self, line: &str) -> Option<Role> {
+        if let Some(groups) = self.leader.as_ref()?.captures(line) {
+            let term = groups.iter().skip(1).flatten().find_map(|it| it.as_str().parse().ok());
+            return Some(Role::Leader(term));
+        }
+        self.follower.as_ref()?.is_match(line).then_some(Role::Follower)
+    }
+
+    /// Whether a leader says itself when it steps down.
+    pub(crate) const fn has_follower(&self) -> bool {
+        self.follower.is_some()
+    }
+
+    /// The faults that wait for a line.
+    pub(crate) fn faults(&self, line: &str) -> impl Iterator<Item = u32> {
+        self.awaited.iter().filter(|(_, pattern)| pattern.is_match(line)).map(|(fault, _)| *fault)
+    }
+
+    /// Whether a fault may come right after a line.
+    pub(crate) fn is_event(&self, line: &str) -> bool {
+        self.role(line).is_some() || self.faults(line).next().is_some()
+    }
+
+    /// A pattern that never matches would leave a fault out in silence.
+    pub(super) fn add_goals(&self, run: &Run, machines: usize, evidence: &mut Evidence) {
+        let awaited = self.awaited.iter().map(|(_, pattern)| ("matches", pattern));
+        for (key, pattern) in self.leader.iter().map(|pattern| ("leader", pattern)).chain(awaited) {
+            let mut lines = run.printed.iter().map(|(_, line)| line);
+            let is_reached = lines.any(|line| line.node < machines && pattern.is_match(&line.text));
+            let text = pattern.as_str();
+            let why = format!("no machine printed a line that matches {text:?}");
+            evidence.goal(format!("{key} {text:?}"), is_reached, why);
+        }
+    }
+}
+
+impl Cluster {
+    pub(super) fn add_signs(&mut self, faults: &[FaultSpec]) {
+        let (leader, follower) = (self.keys.leader.clone(), self.keys.follower.clone());
+        if leader.is_none() && follower.is_some() {
+            self.refuse("follower", "add `leader`, with the line by which a machine becomes one");
+        }
+        self.signs.leader = leader.and_then(|text| self.pattern("leader", &text));
+        self.signs.follower = follower.and_then(|text| self.pattern("follower", &text));
+
+        for (place, spec) in (0..).zip(faults) {
+            let Some(text) = &spec.matches else { continue };
+            let pattern = self.pattern(&format!("fault[{place}].matches"), text);
+            self.signs.awaited.extend(pattern.map(|pattern| (place, pattern)));
+        }
+    }
+}
