@@ -17,6 +17,7 @@ pub(crate) mod driver;
 mod anomaly;
 pub(crate) mod assertions;
 mod orders;
+pub(crate) mod operator;
 mod patterns;
 pub(crate) mod signs;
 mod prepare;

@@ -437,6 +437,7 @@ impl Protocol for Hosted {
             MachineEvent::Ready if self.kills == 0 => self.start_process(ctx),
             MachineEvent::Begins(fault) => self.set_fault(fault, true, ctx),
             MachineEvent::Ends(fault) => self.set_fault(fault, false, ctx),
+            MachineEvent::Operate(fault) => self.operate_machine(fault, ctx),
             MachineEvent::Wiped => self.is_wiped = true,
             MachineEvent::FirstFault => {
                 self.machine.system().run().has_faults = true;

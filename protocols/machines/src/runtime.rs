@@ -37,6 +37,11 @@ pub(crate) trait Runtime {
         false
     }
 
+    /// Adds a process for a command of the operator, which runs from its next step on.
+    fn operate(&mut self, _name: &str, _program: &Program) -> io::Result<()> {
+        unreachable!("only the machines of a file have an operator")
+    }
+
     /// Kills one of the processes whose command lines are meant, in its next step. `choice` is a random number.
     fn kill_one(&self, _is_meant: &dyn Fn(&str) -> bool, _choice: u64) -> Option<Victim> {
         None

@@ -18,6 +18,7 @@ use sim_core::time::{Duration, Time};
 
 use crate::cluster::assertions::Assertions;
 use crate::cluster::history::History;
+use crate::cluster::operator::Operated;
 use crate::cluster::{Cluster, Prepared, Variables};
 use crate::disk::{Disk, Rules};
 use crate::duties::Duty;
@@ -170,6 +171,7 @@ pub(crate) struct Run {
     /// What all deployments so far have set on each machine.
     pub(crate) deployed: BTreeMap<NodeId, Variables>,
     pub(crate) history: History,
+    pub(crate) operated: Operated,
     pub(crate) job: Ledger,
     pub(crate) assertions: Assertions,
     pub(crate) printed: Vec<(Time, Line)>,

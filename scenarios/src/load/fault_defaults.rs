@@ -66,6 +66,7 @@ pub(super) fn defaults(kind: Kind) -> Json {
         Kind::RequestTwice => json!({ "probability": "20%", "for": "5s" }),
         Kind::ClientCrash => json!({ "clients": 2 }),
         Kind::Incident => json!({ "incident": "overload" }),
+        Kind::Operate => json!({ "target": "random" }),
         Kind::Remove => json!({ "target": "n2" }),
         Kind::Add => json!({ "target": "n3" }),
     }

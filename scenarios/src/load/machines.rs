@@ -23,9 +23,10 @@ pub(crate) const JOB: &str = "job";
 pub(crate) const INCIDENT: &str = "incident";
 
 /// The keys that such a file has at its top, and that belong to its protocol.
-pub(crate) const KEYS: [&str; 31] = [
+pub(crate) const KEYS: [&str; 32] = [
     "machine",
     "client",
+    "operator",
     JOB,
     "agent",
     "providers",
@@ -55,18 +56,6 @@ pub(crate) const KEYS: [&str; 31] = [
     "split_writes",
     "stalls",
     "snapshot",
-];
-
-/// The commands of a client that runs one for each operation.
-const OPERATIONS: [&str; 8] = [
-    "commands.setup",
-    "commands.read",
-    "commands.write",
-    "commands.cas",
-    "commands.add",
-    "commands.enqueue",
-    "commands.dequeue",
-    "commands.run",
 ];
 
 /// The seeds of a sweep. Each run starts processes.
@@ -129,9 +118,14 @@ pub(super) fn choose_seeds(root: &mut Settings) {
 pub(super) fn words_of(protocol: &Settings) -> Vec<String> {
     let machines = protocol.get("machine").map(items).unwrap_or_default();
     let mut words = Vec::new();
-    for table in machines.iter().chain(protocol.get("client")).chain(protocol.get(JOB)) {
-        let keys = ["command", "prepare"].into_iter().chain(OPERATIONS);
-        for command in keys.filter_map(|key| table.at(key)) {
+    let others = ["client", "operator", JOB].into_iter().filter_map(|key| protocol.get(key));
+    for table in machines.iter().chain(others) {
+        let mut commands =
+            Vec::from_iter(["command", "prepare"].into_iter().filter_map(|key| table.get(key)));
+        if let Some(Value::Table(named)) = table.get("commands").map(|it| &it.value) {
+            commands.extend(named.values().map(|field| &field.settings));
+        }
+        for command in commands {
             words
                 .extend(text_of(command).unwrap_or_default().split_whitespace().map(str::to_owned));
             words.extend(items(command).iter().filter_map(text_of).map(str::to_owned));

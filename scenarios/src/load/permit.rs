@@ -83,7 +83,7 @@ fn describe_part(settings: &Json, lines: &mut Vec<String>) {
     for (key, value) in settings.as_object().into_iter().flatten() {
         let name_of = |item: &Json| text(item).split('=').next().unwrap_or_default().to_owned();
         let shown = match (key.as_str(), value) {
-            ("machine" | "client" | "job" | "set", _) => {
+            ("machine" | "client" | "operator" | "job" | "set", _) => {
                 describe_part(value, lines);
                 continue;
             }

@@ -379,6 +379,7 @@ impl<'a> Base<'a> {
         }
         Stage {
             asked,
+            commands: simulation.programs().map(|it| it.operator()).unwrap_or_default(),
             contract: simulation.contract(),
             premises: simulation.facts().premises,
             nodes: simulation.setup().nodes,

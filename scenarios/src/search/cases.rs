@@ -300,6 +300,7 @@ mod tests {
         let is_timely = [Kind::Crash, Kind::Duplicate, Kind::Corrupt, Kind::Churn, Kind::Deploy]
             .contains(&kind);
         kind == Kind::Corrupt && safety.byzantine == 0
+            || [Kind::Incident, Kind::Operate].contains(&kind)
             || loses_data && safety.forgetful == 0
             || (loses_data || name.starts_with("disk")) && point.entry.records.is_empty()
             || [Kind::Add, Kind::Remove].contains(&kind) && !point.entry.name.starts_with("raft")

@@ -28,9 +28,10 @@ const DISK_STALL: &str = Kind::DiskStall.name();
 const DISK_SLOW: &str = Kind::DiskSlow.name();
 const DISK_FULL: &str = Kind::DiskFull.name();
 const DISK_FAIL: &str = Kind::DiskFail.name();
+const OPERATE: &str = Kind::Operate.name();
 
 /// The kinds that every search covers, each with its weight in a storm.
-pub(crate) const MAIN_KINDS: [(&str, usize); 11] = [
+pub(crate) const MAIN_KINDS: [(&str, usize); 12] = [
     (CRASH, 3),
     (KILL, 2),
     (RESET, 1),
@@ -42,6 +43,7 @@ pub(crate) const MAIN_KINDS: [(&str, usize); 11] = [
     (DISK_STALL, 3),
     (DISK_FULL, 2),
     (DISK_FAIL, 1),
+    (OPERATE, 6),
 ];
 
 pub(super) const OF_DISKS: [&str; 3] = [DISK_STALL, DISK_FULL, DISK_FAIL];
@@ -120,6 +122,9 @@ impl Stage<'_> {
             (self.window[0], storm.episodes.last().map_or(self.window[0], |it| it.end));
         if self.disk_events > 0 && dice.one_in(2) {
             storm.faults.extend(self.aimed_series([start, end], dice));
+        }
+        if self.allows(Kind::Operate) && dice.one_in(2) {
+            storm.faults.extend(self.routine([start, end], dice));
         }
         if self.allows(Kind::ClockStep) && dice.one_in(4) {
             let mut skew = Episode::new(self, start, dice);
@@ -214,6 +219,24 @@ impl Stage<'_> {
         }
     }
 
+    /// Commands of the operator throughout, which meet whatever the episodes do.
+    fn routine(&self, [mut start, end]: [Duration; 2], dice: &mut Dice) -> Vec<Json> {
+        let (mut faults, count) = (Vec::new(), dice.pick(&[1, self.commands.len()]));
+        let commands = dice.some(&self.commands, count);
+        let interval = dice.pick(&[part(self.timeout, 4), self.timeout]);
+        loop {
+            start = start + dice.around(interval);
+            if start >= end {
+                return faults;
+            }
+            let (target, command) =
+                (self.operated(dice).to_string(), dice.some(&commands, 1).pop());
+            faults.push(
+                json!({ "kind": OPERATE, "target": target, "command": command, "at": time(start) }),
+            );
+        }
+    }
+
     /// Faults during the start-up, at one of so many disk events of it.
     pub(super) fn first_boot(&self, start_up: Duration, events: u64, dice: &mut Dice) -> Vec<Json> {
         let mut faults = Vec::new();
@@ -274,6 +297,7 @@ impl<'a> Episode<'a> {
             {
                 self.fall_behind(kind);
             }
+            OPERATE => self.operate(is_aimed),
             DISK_STALL => self.hand_over(None, true),
             PARTITION if self.dice.one_in(6) => self.hand_over(None, false),
             PARTITION | PAUSE => self.isolate(kind, role, false),
@@ -461,6 +485,31 @@ impl<'a> Episode<'a> {
         }
         self.faults.append(&mut next.faults);
         self.length = self.length + part(self.stage.timeout, 4);
+    }
+
+    /// The operator runs a command after some writes, and a fault may hit its work. Without an aim, each command runs once.
+    fn operate(&mut self, is_aimed: bool) {
+        (self.cue, self.lag) = (Cue::Time(self.stage.operated(self.dice).0), Duration::ZERO);
+        let count = if is_aimed { 1 } else { self.stage.commands.len() };
+        let mut after = rounded(self.span(&[25]));
+        self.need = Need::Writes(after);
+
+        let begins = self.start + after;
+        for command in self.dice.some(&self.stage.commands, count) {
+            let keys = json!({ "target": self.node(0), "command": command });
+            self.add(OPERATE, [after, part(self.stage.timeout, 2)], keys);
+            after = after + part(self.stage.timeout, 2);
+        }
+
+        // The load has ended by then, so the disk events are those of the command.
+        if is_aimed && self.stage.disk_events > 0 && !self.dice.one_in(4) {
+            let mut next = Episode::new(self.stage, begins, self.dice);
+            let (event, reach) =
+                next.dice.pick(&[(Event::RareWrite, 4), (Event::Prepared, 8), (Event::Marked, 30)]);
+            next.cue = Cue::Event(event, 1 + next.dice.below(reach));
+            next.blow(None, 0, Duration::ZERO);
+            self.faults.append(&mut next.faults);
+        }
     }
 
     /// Two nodes lose each other, while the rest hears both.

@@ -18,6 +18,8 @@ pub(super) struct Stage<'a> {
     pub(super) nodes: u32,
     /// The machines that clients ask, unless those are all or none.
     pub(super) asked: Vec<NodeId>,
+    /// The names of the commands of an operator.
+    pub(super) commands: Vec<String>,
     /// No drawn target stands for it.
     pub(super) controller: Option<String>,
     pub(super) messages: &'a [&'a str],
@@ -71,6 +73,7 @@ impl Stage<'_> {
             _ if self.policy.on_request.contains(&kind) => self.only.is_some(),
             // A job draws its own, since it knows its requests.
             Kind::Incident => false,
+            Kind::Operate => !self.commands.is_empty(),
             Kind::Corrupt => safety.byzantine > 0,
             Kind::Wipe | Kind::Rollback | Kind::DiskLie | Kind::DiskCorrupt => {
                 safety.forgetful > 0 && self.has_disk && !premises.no_restarts
@@ -102,6 +105,12 @@ impl Stage<'_> {
             | Kind::Pause
             | Kind::SlowNode => is_asynchronous,
         }
+    }
+
+    /// Draws the machine for a command of the operator. Those that nobody asks have another job.
+    pub(super) fn operated(&self, dice: &mut Dice) -> NodeId {
+        let asked = dice.some(&self.asked, 1).pop();
+        asked.unwrap_or_else(|| NodeId(dice.below(self.nodes.into()) as u32))
     }
 
     /// The same for a kind as a test names it.
@@ -381,6 +390,10 @@ impl Stage<'_> {
                 json!({ "target": some, "by": lasts, "period": short })
             }
             Kind::Incident => unreachable!("no stage allows it"),
+            Kind::Operate => {
+                let target = self.operated(dice).to_string();
+                json!({ "target": target, "command": dice.some(&self.commands, 1)[0] })
+            }
             Kind::Surge => json!({ "factor": 3 }),
             Kind::RequestTwice => json!({ "probability": share }),
             Kind::ClientCrash => json!({ "clients": 1 }),

@@ -107,6 +107,8 @@ impl Policy {
             NO_SIGNALS
         } else if !self.sees_inside && matches!(fault, Fault::Crash { keeps: Some(_), .. }) {
             "their files draw their own losses; remove `keeps`"
+        } else if fault.kind() == Kind::Operate && programs.is_none() {
+            "only a file of machines has an operator"
         } else if !self.sees_inside && spec.matches.is_some() && programs.is_none() {
             "only a file of machines can wait for a line"
         } else if !self.sees_inside && needs_leader && programs.is_none() {

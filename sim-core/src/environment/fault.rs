@@ -169,6 +169,13 @@ pub enum Fault {
     },
     /// An incident hits a request that a job makes to its provider or to a tool.
     Request(Incident),
+    /// An operator runs a command on machines, beside their programs.
+    Operate {
+        /// The machines.
+        target: Targets,
+        /// The name of the command in `[operator]`.
+        command: String,
+    },
 }
 
 /// Durable records that a crash loses, beside those of an unfinished sync.
@@ -312,6 +319,7 @@ impl Fault {
             Self::RequestTwice { .. } => FaultKind::RequestTwice,
             Self::ClientCrash { .. } => FaultKind::ClientCrash,
             Self::Request(_) => FaultKind::Incident,
+            Self::Operate { .. } => FaultKind::Operate,
             Self::Members { joins: false, .. } => FaultKind::Remove,
             Self::Members { joins: true, .. } => FaultKind::Add,
         }
@@ -350,6 +358,7 @@ impl Fault {
             | Self::Deploy { target, .. }
             | Self::Clock { target, .. }
             | Self::Disk { target, .. }
+            | Self::Operate { target, .. }
             | Self::Members { target, .. } => target.0.clone(),
         }
     }
@@ -398,6 +407,7 @@ impl Fault {
             | Self::Clock { target, .. }
             | Self::Disk { target, .. }
             | Self::Members { target, .. }
+            | Self::Operate { target, .. }
             | Self::Corrupt { target, .. } => *target = targets,
             Self::Partition { .. }
             | Self::Reshape { .. }
@@ -455,6 +465,9 @@ impl fmt::Display for Fault {
             Self::Heal | Self::RequestTwice { .. } => f.write_str(name),
             Self::ClientCrash { clients } => write!(f, "{clients} clients crash"),
             Self::Request(incident) => incident.fmt(f),
+            Self::Operate { target, command } => {
+                write!(f, "{name} {target} ({})", command.escape_debug())
+            }
         }
     }
 }

@@ -73,6 +73,12 @@ fn wrong_faults(setup: &Setup, known: &Known) -> Vec<ConfigError> {
             Fault::Request(_) if !known.is_machine => {
                 format!("an incident hits a request of a [job], and {} has none", known.protocol)
             }
+            Fault::Operate { .. } if !known.is_machine => {
+                format!(
+                    "an operator runs commands on a [[machine]], and {} has none",
+                    known.protocol
+                )
+            }
             _ if spec.matches.is_some() && !known.is_machine => {
                 format!(
                     "only the programs of a [[machine]] print lines, and {} has none",

@@ -43,6 +43,8 @@ pub enum MachineEvent {
     Begins(MachineFault),
     /// One of those ends.
     Ends(MachineFault),
+    /// An operator runs the command of the fault at this place of the schedule.
+    Operate(u32),
     /// The machine has booted, and has heard of all faults that still last.
     Ready,
     /// It is about to crash, and to lose its whole disk.
@@ -67,6 +69,9 @@ pub trait Programs: Send + Sync {
 
     /// Returns whether its file says by which line a machine becomes the leader.
     fn knows_leader(&self) -> bool;
+
+    /// Returns the names of the commands of its operator.
+    fn operator(&self) -> Vec<String>;
 
     /// Returns what its file says of its search.
     fn search(&self) -> SearchKeys;

@@ -38,8 +38,9 @@ fn deployment() -> Fault {
 
 #[test]
 fn every_kind_of_fault_bites_and_says_how_often() {
-    // Only a job has the requests that an incident hits.
-    for info in FaultKind::ALL.iter().filter(|info| info.kind != FaultKind::Incident) {
+    // Only a job has the requests that an incident hits, and only machines have an operator.
+    let of_programs = [FaultKind::Incident, FaultKind::Operate];
+    for info in FaultKind::ALL.iter().filter(|info| !of_programs.contains(&info.kind)) {
         let mut faults = vec![example(info.kind)];
         // What mends and what a crash brings to light needs something to be wrong.
         match info.kind {

@@ -79,6 +79,7 @@ impl Cluster {
                 format!("no program printed a line that matches {text:?}"),
             );
         }
+        run.operated.add_goals(evidence);
         self.signs.add_goals(run, self.hosts.len(), evidence);
         if let Some(names) = self.places_of_stalls().filter(|names| !names.is_empty()) {
             let why = format!(

@@ -28,6 +28,10 @@ pub(super) struct Keys {
     /// The program that makes the operations.
     #[schemars(extend("x-drawn" = false))]
     pub(super) client: Option<Client>,
+    /// The commands that an operator runs on the machines.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("x-drawn" = false))]
+    pub(super) operator: Option<Operator>,
     /// A program that calls models and tools, ends, and prints a result. It is the first machine.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(extend("x-drawn" = false))]
@@ -141,6 +145,7 @@ impl Default for Keys {
         Self {
             machine: Vec::new(),
             client: None,
+            operator: None,
             job: None,
             agent: Vec::new(),
             providers: None,
@@ -253,12 +258,24 @@ impl Keys {
             texts.extend(group.texts_of_disk());
             texts.extend(group.prepare.iter().flat_map(Command::texts));
         }
+        texts.extend(
+            self.operator.iter().flat_map(|it| it.commands.values()).flat_map(Command::texts),
+        );
         if let Some(client) = &self.client {
             let commands = client.command.iter().chain(client.commands.values());
             texts.extend(commands.flat_map(Command::texts).chain(client.env.values().cloned()));
         }
         texts
     }
+}
+
+/// Someone who logs into machines and runs commands there, such as a compaction or a backup.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "MachineOperator")]
+pub(super) struct Operator {
+    /// The commands by their names. Each has the user, the variables and the disk of its machine.
+    pub(super) commands: BTreeMap<String, Command>,
 }
 
 /// The clients: a program that reads operations and prints answers, or a command for each operation.

@@ -37,6 +37,8 @@ pub(super) struct Host {
     pub(super) group: Option<usize>,
     pub(super) program: Program,
     pub(super) prepare: Option<Program>,
+    /// Those of the operator, by their names.
+    pub(super) commands: BTreeMap<String, Program>,
     /// The earlier host on whose prepared disk `prepare` runs.
     pub(super) copy_of: Option<NodeId>,
     pub(super) may_exit: bool,
@@ -55,6 +57,8 @@ pub(crate) struct Cluster {
     pub(super) never: Vec<Regex>,
     pub(super) sometimes: Vec<Regex>,
     pub(crate) signs: Signs,
+    /// The name of the operator's command, by the place of its fault.
+    pub(super) orders: BTreeMap<u32, String>,
     pub(crate) job: Option<Job>,
     kill_process: Option<Regex>,
     pub(super) errors: Vec<ConfigError>,
@@ -71,6 +75,7 @@ impl Cluster {
             never: Vec::new(),
             sometimes: Vec::new(),
             signs: Signs::default(),
+            orders: BTreeMap::new(),
             job: None,
             kill_process: None,
             errors: Vec::new(),
@@ -89,6 +94,7 @@ impl Cluster {
         cluster.never = cluster.patterns("never", &keys.never);
         cluster.sometimes = cluster.patterns("sometimes", &keys.sometimes);
         cluster.add_signs(faults);
+        cluster.add_orders(faults);
         match keys.kill_process.as_deref().map(Regex::new).transpose() {
             Ok(pattern) => cluster.kill_process = pattern,
             Err(error) => {
@@ -208,6 +214,7 @@ impl Cluster {
             let program = program_of("command", &group.command);
             let prepare = group.prepare.as_ref().or(nothing.as_ref());
             let prepare = prepare.map(|command| program_of("prepare", command));
+            let commands = self.commands_of_operator(group, &values);
 
             self.asked.extend(is_asked.then_some(NodeId(self.hosts.len() as u32)));
             let (may_exit, runs_once) = (group.may_exit, group.once);
@@ -216,6 +223,7 @@ impl Cluster {
                 group: place,
                 program,
                 prepare,
+                commands,
                 copy_of,
                 may_exit,
                 runs_once,

@@ -243,6 +243,10 @@ impl Machines {
                 runtime::check(program).map_err(|reason| format!("{} {reason}", host.name))?;
             }
         }
+        for (name, program) in self.cluster.hosts.iter().take(1).flat_map(|host| &host.commands) {
+            runtime::check(program)
+                .map_err(|reason| format!("the operator's `{name}` {reason}"))?;
+        }
         for host in self.upgrades.iter().flat_map(|upgrade| &upgrade.hosts) {
             runtime::check(&host.program)
                 .map_err(|reason| format!("after the `deploy`, {} {reason}", host.name))?;
@@ -486,6 +490,10 @@ impl Programs for Machines {
 
     fn knows_leader(&self) -> bool {
         self.cluster.keys.leader.is_some()
+    }
+
+    fn operator(&self) -> Vec<String> {
+        self.cluster.names_of_commands()
     }
 
     fn search(&self) -> SearchKeys {

@@ -69,6 +69,7 @@ impl Thread {
     /// Handles the end of a process that is not the first (_exit(2)).
     pub(super) fn end_child(&self, ending: Ending) {
         assert!(!self.is_first_process(), "the end of the first process is that of its node");
+        self.log_out(ending);
         tell(|| match ending {
             Ending::Signal(SIGKILL) => Act::Killed,
             other => Act::Other(in_words(other)),

@@ -38,6 +38,7 @@ mod console;
 mod moment;
 mod program;
 mod children;
+mod operator;
 mod executables;
 mod alarms;
 mod signal_files;

@@ -38,6 +38,8 @@ pub(super) struct Inherited {
     pub(super) directory: PathBuf,
     pub(super) umask: u32,
     pub(super) relatives: Relatives,
+    /// Whether it descends from a command of the operator, and so is no part of the server.
+    pub(super) is_of_operator: bool,
 }
 
 /// What a child begins without.
@@ -46,6 +48,8 @@ pub(super) struct Life {
     pub(super) real: Option<Weak<dyn RealProcess>>,
     /// Since the start of its tree.
     pub(super) started: Duration,
+    /// The name of the operator's command that it has been started for.
+    pub(super) command: Option<String>,
     pub(super) death_signal: i32,
     pub(super) adopts_orphans: bool,
     pub(super) has_executed: bool,

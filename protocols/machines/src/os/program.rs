@@ -1,8 +1,8 @@
 //! What the tree of a program has beyond that of a closure, and the calls that only a program makes.
 
-use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use synod_tracer::Error::Errno;
@@ -10,7 +10,9 @@ use synod_tracer::libc::*;
 use synod_tracer::{At, Clock, Descriptors as _, Ending, Fd, Programs, Result};
 
 use super::console::{Console, REPORTS};
+use super::operator::OF_OPERATOR;
 use super::paths::Entry;
+use super::process::Process;
 use super::threads::Thread;
 use crate::disk::shown;
 use crate::logs::tell;
@@ -33,6 +35,8 @@ pub(super) struct Own {
     pub(super) bound: Mutex<super::named::Bound>,
     pub(super) fifos: Mutex<super::fifos::Fifos>,
     pub(super) console: Mutex<Console>,
+    /// That of the operator's commands, and their last line.
+    pub(super) operator: Mutex<(Console, String)>,
     /// Whether a fault has asked it to shut down.
     pub(super) is_stopping: AtomicBool,
     /// Whether it runs only so that runs can share its start, and when it was last copied for that.
@@ -53,6 +57,10 @@ impl Thread {
     pub(super) fn print(&self, stream: usize, bytes: &[u8]) -> bool {
         let (machine, system) = (self.machine(), self.machine().system());
         if system.cluster.is_some() && !self.has_room_for(bytes) {
+            return false;
+        }
+        if stream == OF_OPERATOR {
+            self.print_for_operator(bytes);
             return false;
         }
 
@@ -146,7 +154,9 @@ impl Thread {
             Ending::Signal(_) => (Cause::Panic, ""),
         };
 
-        let others = match self.tree.running().iter().find(|it| it.id != self.process.id) {
+        let is_other =
+            |it: &&Arc<Process>| it.id != self.process.id && !it.inherited().is_of_operator;
+        let others = match self.tree.running().iter().find(is_other) {
             Some(other) => format!(
                 ", which kills process {} and any other; a server must stay in the foreground, and a script must `exec` it",
                 other.name()

@@ -99,6 +99,7 @@ impl Thread {
         let (machine, system) = (self.machine(), self.machine().system());
         system.time_of_stalls.as_ref().is_some_and(|time| time.contains(&system.run().now))
             && system.is_node(machine.lock().id)
+            && !self.process.inherited().is_of_operator
     }
 
     /// The names of the only places at which threads stall, if the file has a list.

@@ -43,6 +43,8 @@ pub(super) struct Executed {
     input: End,
     /// It is there once the process has been started.
     traced: Option<Traced>,
+    /// Those of the operator's commands, each with its session.
+    commands: Vec<(u32, Traced)>,
     /// The time that is left of a start which runs share.
     asleep: Duration,
 }
@@ -81,6 +83,22 @@ fn launch(program: &Program) -> io::Result<(Traced, PathBuf)> {
     Traced::launch(&path, &program.arguments, &Vec::from_iter(variables))
 }
 
+/// The same within a run, which then depends on that file.
+fn launch_on(machine: &Machine, program: &Program) -> io::Result<(Traced, PathBuf)> {
+    let ((traced, executable), system) = (launch(program)?, machine.system());
+    let key = executable.strip_prefix(&system.directory).unwrap_or(&executable);
+    system.work.count_start();
+    system.seen().real_files.note_file(key, &executable.metadata()?, true);
+    Ok((traced, executable))
+}
+
+fn failure_to_start(error: synod_tracer::Error) -> io::Error {
+    match error {
+        synod_tracer::Error::Errno(number) => io::Error::from_raw_os_error(number),
+        other => unreachable!("nothing is refused before the first call: {other:?}"),
+    }
+}
+
 fn check(program: &Program) -> io::Result<()> {
     launch(program).map(drop)
 }
@@ -94,12 +112,7 @@ pub(super) fn execute(
     program: &Program,
     is_warming_up: bool,
 ) -> io::Result<Executed> {
-    let (mut traced, executable) = launch(program)?;
-    let system = machine.system();
-    let key = executable.strip_prefix(&system.directory).unwrap_or(&executable);
-    system.work.count_start();
-    system.seen().real_files.note_file(key, &executable.metadata()?, true);
-
+    let (mut traced, executable) = launch_on(machine, program)?;
     let (own, program) = own(machine, program);
     let identity = own.user.map(|id| [id; 3]);
     let tree = Tree::new(machine.clone(), machine.life(), Some(Own { is_warming_up, ..own }));
@@ -151,14 +164,10 @@ impl Executed {
             && !system.cluster.as_ref().is_some_and(|cluster| cluster.has_commands());
         let stdin = if reads_lines { Kind::Pipe(reader) } else { Kind::Null };
 
-        let mut executed = Self { tree, input, traced: None, asleep: Duration::ZERO };
-        match prepare(&kernel, program, stdin).and_then(|()| begin(&kernel)) {
-            Ok(traced) => executed.traced = Some(traced),
-            Err(synod_tracer::Error::Errno(number)) => {
-                return Err(io::Error::from_raw_os_error(number));
-            }
-            Err(other) => unreachable!("nothing is refused before the first call: {other:?}"),
-        }
+        let mut executed =
+            Self { tree, input, traced: None, commands: Vec::new(), asleep: Duration::ZERO };
+        let traced = prepare(&kernel, program, stdin).and_then(|()| begin(&kernel));
+        executed.traced = Some(traced.map_err(failure_to_start)?);
         Ok(executed)
     }
 
@@ -236,9 +245,21 @@ impl Runtime for Executed {
         true
     }
 
+    fn operate(&mut self, name: &str, program: &Program) -> io::Result<()> {
+        let running = self.tree.running();
+        self.commands.retain(|(id, _)| running.iter().any(|it| it.relatives().session == *id));
+
+        let (mut traced, executable) = launch_on(&self.tree.machine, program)?;
+        let kernel = Thread::of_kernel(&self.tree).log_in(name).map_err(failure_to_start)?;
+        kernel.process.inherited().executable = executable;
+        traced.start(&kernel).map_err(failure_to_start)?;
+        self.commands.push((kernel.process.id, traced));
+        Ok(())
+    }
+
     fn kill_one(&self, is_meant: &dyn Fn(&str) -> bool, choice: u64) -> Option<Victim> {
         let mut all = self.tree.running();
-        all.retain(|process| is_meant(&process.title()));
+        all.retain(|process| !process.inherited().is_of_operator && is_meant(&process.title()));
         let victim = &all[choice.checked_rem(all.len() as u64)? as usize];
         if victim.id == self.tree.first.id {
             return Some(Victim::First);

@@ -8,7 +8,8 @@ use sim_core::rng::Random as _;
 use super::{Hosted, RUNTIMES, Timer};
 use crate::duties::Duty;
 use crate::runtime::{Input, Runtime, Victim};
-use crate::supervisor::Injected;
+use crate::supervisor::{Cause, Injected};
+use crate::system::System;
 
 /// The timescales that a shutdown may take. With the default one, that is the time of `docker stop`.
 pub(crate) const GRACE: u64 = 10;
@@ -58,6 +59,29 @@ impl Hosted {
             MachineFault::DiskFull => machine.lock().disk.errors.full.set(begins),
             MachineFault::DiskFail => machine.lock().disk.errors.failing.set(begins),
             _ => unreachable!("the kernel has no other fault for a machine"),
+        }
+    }
+
+    /// Runs the command of a fault. A machine ends with its first process, so nobody can log in without that.
+    pub(super) fn operate_machine(&mut self, fault: u32, ctx: &mut Context<'_, Self>) {
+        let system = System::current();
+        let cluster = system.cluster.as_ref().expect("only a file has an operator");
+        let (name, program) = cluster.order(fault, ctx.me());
+        system.run().operated.begin(name);
+
+        match RUNTIMES.with_borrow_mut(|all| Some(all.get_mut(&ctx.me())?.operate(name, program))) {
+            Some(Ok(())) => {
+                ctx.log(format!("begins the operator's `{name}`"));
+                self.step(ctx, Input::Event(&mut || {}));
+            }
+            Some(Err(error)) => {
+                let sentence = format!("cannot run the operator's `{name}`: {error}");
+                self.supervise(Cause::Unsupported, &sentence, ctx);
+            }
+            None => {
+                ctx.log(format!("does not run, so the operator leaves out `{name}`"));
+                system.run().operated.end(name, Err("found its machine down".to_owned()));
+            }
         }
     }
 

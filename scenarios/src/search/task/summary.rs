@@ -1,5 +1,6 @@
 //! What a search without a violation has shown, and what it has not.
 
+use sim_core::fault::FaultKind;
 use sim_core::machine::Evidence;
 
 use super::SearchResult;
@@ -16,6 +17,10 @@ const MOST_NAMES: usize = 6;
 fn kinds(found: &SearchResult) -> [Vec<(&'static str, u64)>; 2] {
     let mut runs = found.faults.clone();
     runs.retain(|kind, _| !UNLISTED.contains(kind));
+    // Most tests have no operator.
+    runs.retain(|kind, count| {
+        *kind != FaultKind::Operate.name() || *count > 0 || found.named.contains(kind)
+    });
     let (reached, untried) = runs.into_iter().partition(|(_, count)| *count > 0);
     [reached, untried]
 }

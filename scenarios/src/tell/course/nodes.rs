@@ -228,6 +228,7 @@ fn has_no_state(kind: FaultKind, injected: &Injected) -> bool {
         | FaultKind::Churn
         | FaultKind::Deploy
         | FaultKind::ClientCrash
+        | FaultKind::Operate
         | FaultKind::Incident => true,
         FaultKind::SwizzleClog => !matches!(injected, Injected::Clog(_)),
         _ => false,

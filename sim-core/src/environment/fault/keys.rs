@@ -114,6 +114,7 @@ keys! {
     incident: IncidentKind, "what happens to the request of a job, such as overload, hang or kill", "needed";
     host: String, "host of the tool that the request goes to", "the provider";
     times: u32, "number of attempts that an incident hits: the request, and its next repetitions", "1";
+    command: String, "name of a command in `[operator]`", "needed";
 }
 
 /// The keys that say when, which every kind has.

@@ -168,6 +168,9 @@ kinds! {
     Incident "incident" ["incident" "host" "nth" "times" "for"]
         "an incident hits a request of a job, by its number `nth` and not by a time", "requests hit",
         r#"kind = "incident", incident = "overload", nth = 2, times = 3"#;
+    Operate "operate" ["target" "command"]
+        "an operator runs a command on machines, such as a compaction or a backup", "commands given",
+        r#"kind = "operate", target = "random", command = "compact", at = "5s""#;
 }
 
 impl FaultKind {

@@ -326,6 +326,14 @@ impl World<'_> {
                 self.write(active, Clone::clone);
                 self.send_away(active, *clients);
             }
+            Fault::Operate { target, .. } => {
+                let nodes = self.struck(active, strike, target);
+                self.write_on(active, &nodes);
+                self.nemesis.active_faults[active].record.changed = nodes.len().into();
+                for node in nodes.iter() {
+                    self.tell_machine(node, MachineEvent::Operate(strike.fault as u32));
+                }
+            }
             Fault::Request(_) => unreachable!("an incident has no time, so it is never planned"),
         }
     }

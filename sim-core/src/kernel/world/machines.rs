@@ -29,7 +29,7 @@ impl World<'_> {
         }
     }
 
-    fn tell_machine(&mut self, node: NodeId, event: MachineEvent) {
+    pub(super) fn tell_machine(&mut self, node: NodeId, event: MachineEvent) {
         if self.nodes[node.index()].is_up() {
             self.submit(instance_of(node), Input::Machine(event));
         }

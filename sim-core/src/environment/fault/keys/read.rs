@@ -270,6 +270,10 @@ impl Keys {
             FaultKind::Remove => Fault::Members { target: self.target()?, joins: false },
             FaultKind::Add => Fault::Members { target: self.target()?, joins: true },
             FaultKind::Incident => self.incident()?,
+            FaultKind::Operate => Fault::Operate {
+                target: self.target()?,
+                command: self.need("command", self.command.clone(), "\"compact\"")?,
+            },
         })
     }
 

@@ -96,6 +96,9 @@ impl From<FaultSpec> for Keys {
             Fault::Surge { factor } => keys.factor = Some(factor),
             Fault::RequestTwice { probability } => keys.probability = Some(probability),
             Fault::ClientCrash { clients } => keys.clients = Some(clients),
+            Fault::Operate { target, command } => {
+                (keys.target, keys.command) = (Some(target), Some(command));
+            }
             Fault::Request(incident) => {
                 (keys.incident, keys.host) = (Some(incident.kind), incident.at);
                 (keys.nth, keys.times) = (Some(incident.request), incident.times);
