@@ -10,6 +10,7 @@ mod with_job;
 mod workload;
 pub(crate) mod commands;
 mod collections;
+mod subscriber;
 mod json;
 pub(crate) mod history;
 mod last_round;

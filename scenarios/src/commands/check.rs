@@ -1,5 +1,6 @@
 //! `synod check`: judges a history that another program recorded.
 
+use protocols::histories::stream::{self, Step};
 use protocols::histories::{self, Asked, Judged, Model, Value, Verb};
 use serde_json::json;
 use sim_core::linearizability::CallOutcome;
@@ -47,6 +48,8 @@ pub(crate) fn check(
     let are_transactions = args.isolation.is_some() || all.iter().any(Exchange::is_transaction);
     let (mut found, model) = if are_transactions {
         (isolation(&all, args.isolation.as_deref(), args.states).map_err(wrong)?, None)
+    } else if named.is_none() && all.iter().any(Exchange::is_of_subscriber) {
+        (delivery(&all).map_err(wrong)?, None)
     } else {
         let layout = named.and_then(Object::model).unwrap_or(Model::Register);
         let history = history::operations(&all, layout, args.dialect, &input).map_err(wrong)?;
@@ -226,6 +229,35 @@ fn isolation<'a>(
     Ok(Finding {
         code: 10,
         answer: format!("Not {name}, by {} of {count}: {}.", part.len(), anomaly.what),
+        part,
+    })
+}
+
+fn delivery(all: &[Exchange]) -> Result<Finding<'_>, Wrong> {
+    let history = history::stream::read(all)?;
+    let count = format!("{} operation{}", all.len(), plural(all.len() as u64));
+    let has_event =
+        |it: &stream::Operation| matches!(it.step, Step::Poll(_)) && !it.events().is_empty();
+    let anomaly = match stream::check(&history) {
+        Ok(()) if !history.iter().any(has_event) => return Ok(Finding::nothing()),
+        Ok(()) => {
+            return Ok(Finding::holds(format!(
+                "Valid: a stream could have given all answers to {count}."
+            )));
+        }
+        Err(anomaly) => anomaly,
+    };
+
+    let mut part = Vec::new();
+    for place in anomaly.places {
+        let of = &all[place];
+        let words = history::stream::words(of, &history[place].step) + ending(&of.outcome);
+        part.push(Row { of, words, because: None });
+    }
+    let reason = clipped(&clean(&anomaly.reason), LONGEST_WORDS);
+    Ok(Finding {
+        code: 10,
+        answer: format!("Not a valid stream, by {} of {count}: {reason}.", part.len()),
         part,
     })
 }

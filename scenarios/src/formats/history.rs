@@ -6,6 +6,8 @@ pub(crate) mod events;
 pub(crate) mod transactions;
 #[cfg(feature = "command-line")]
 pub(crate) mod choice;
+#[cfg(feature = "command-line")]
+pub(crate) mod stream;
 
 use std::collections::BTreeSet;
 

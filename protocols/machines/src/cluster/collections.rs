@@ -12,7 +12,7 @@ use super::history::Operation;
 use super::keys::{Client, Delivery};
 use super::workload::{Answer, Request};
 
-/// The properties of `set` and of `queue`.
+/// The property of `set`, and that of `queue` and `stream`.
 pub(super) const READS: &str = "reads";
 pub(super) const DELIVERY: &str = "delivery";
 

@@ -67,7 +67,7 @@ fn operations(client: &Client) -> Vec<(&'static str, &'static [&'static str])> {
         Workload::Set => vec![("add", &["value"]), ("read", &[])],
         Workload::Queue => vec![("enqueue", &["value"]), ("dequeue", &[])],
         Workload::Own => vec![("run", &["seed"])],
-        Workload::Append => Vec::new(),
+        Workload::Append | Workload::Stream => Vec::new(),
     };
     all.extend((client.cas == Some(true)).then_some(("cas", &["key", "expected", "value"][..])));
     all.extend(client.setup.then_some(("setup", &[][..])));
@@ -97,6 +97,12 @@ impl Cluster {
                 return self.refuse(
                     "client.commands",
                     "the transactions of `append` need a program; name it in `command`",
+                );
+            }
+            (None, false) if client.workload == Workload::Stream => {
+                return self.refuse(
+                    "client.commands",
+                    "the subscriptions of `stream` need a program; name it in `command`",
                 );
             }
             (None, false) => {}

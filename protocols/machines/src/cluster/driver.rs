@@ -15,6 +15,7 @@ use super::commands::CommandEnd;
 use super::history::{Meaning, Operation};
 use super::keys::Routing;
 use super::last_round::LastRound;
+use super::subscriber::Subscriber;
 use super::workload::{Answer, Request};
 use super::{Cluster, commands};
 use crate::Uncompared;
@@ -66,6 +67,7 @@ pub(crate) struct Driver {
     has_answered: bool,
     /// What the command of that operation has printed.
     output: String,
+    subscriber: Subscriber,
     last_round: Option<LastRound>,
 }
 
@@ -92,6 +94,7 @@ impl Driver {
             open: None,
             has_answered: false,
             output: String::new(),
+            subscriber: Subscriber::default(),
             last_round: None,
         }
     }
@@ -138,13 +141,14 @@ impl Driver {
         if self.open.is_some() {
             return None;
         }
-        let Waiting { purpose, id, mut request, host } = self.waiting.pop_front()?;
+        let Waiting { purpose, id, mut request, mut host } = self.waiting.pop_front()?;
         if let Request::Swap(key, _, value) = request {
             request = match System::current().run().history.latest(key) {
                 Some(expected) => Request::Swap(key, expected, value),
                 None => Request::Write(key, value),
             };
         }
+        self.subscriber.settle(&mut request, &mut host, &System::current().run().history.positions);
         let asked = &self.cluster.asked;
         let node = host.unwrap_or(asked[self.turn % asked.len()]);
         let host = self.cluster.hosts[node.index()].name.clone();
@@ -263,10 +267,18 @@ impl Driver {
         let mut meaning = match (&result, &request) {
             (Err(_), _) | (_, Request::Setup | Request::Run(_)) => Meaning::Nothing,
             _ if is_declined => Meaning::Nothing,
+            (_, Request::Publish(..)) => Meaning::Acknowledged,
             _ if request.written().is_empty() => Meaning::Found,
             _ => Meaning::Acknowledged,
         };
+        let has_moved =
+            self.subscriber.take(&request, &answer, node, &mut system.run().history.positions);
+        let task = self.last_round.as_ref().and_then(|round| round.tasks.front()?.request.as_ref());
+        let lacking = self.subscriber.lacks().filter(|_| task == Some(&Request::Poll));
         match (purpose, &result) {
+            (Purpose::LastRound, Ok(())) if let Some(position) = lacking => {
+                self.poll_again(node, position, has_moved, ctx);
+            }
             (Purpose::Setup, Ok(())) => system.run().history.is_set_up = true,
             (Purpose::Setup, Err(_)) => ctx.set_timer(Timer::Setup, calm_interval()),
             (Purpose::LastRound, Ok(())) => self.advance(place, &mut answer, &mut meaning, ctx),
@@ -352,6 +364,24 @@ impl Driver {
             let why = "the last round waits for the rest of the load; lower `rate`".to_owned();
             Duty::Finish.owe(ctx.me(), round.since, why, ctx);
         }
+    }
+
+    /// Handles a subscription of the last round that has not reached a position yet.
+    fn poll_again(
+        &mut self,
+        host: NodeId,
+        position: i64,
+        has_moved: bool,
+        ctx: &mut Context<'_, Hosted>,
+    ) {
+        let round = self.last_round.as_mut().expect("it has begun");
+        if has_moved {
+            round.since = ctx.elapsed();
+        }
+        let host = System::current().label(host);
+        let why = format!("a subscription at {host} never gets position {position}");
+        Duty::Finish.owe(ctx.me(), round.since, why, ctx);
+        ctx.set_timer(Timer::LastRound, if has_moved { AT_ONCE } else { calm_interval() });
     }
 
     /// Handles a failure in the last round.

@@ -12,8 +12,8 @@ use sim_core::transactions::Isolation;
 use super::anomaly::{self, Anomaly};
 use super::collections::{self, DELIVERY, Promise, READS};
 use super::keys::{Client, Workload};
-use super::orders;
 use super::workload::{Answer, Request};
+use super::{orders, subscriber};
 use crate::System;
 use crate::invariant::{Invariant, note};
 use crate::problem::{Asked, Note};
@@ -62,7 +62,9 @@ impl Operation {
             Some((_, Answer::Fail(error))) => format!("fails without an effect: {error}"),
             Some((_, Answer::Info(error))) => format!("fails, perhaps with an effect: {error}"),
             Some((_, Answer::Ok(value))) => match &self.request {
-                Request::Read(_) | Request::ReadAll | Request::Dequeue => {
+                Request::Publish(..) if value.is_null() => "finds nothing to delete".to_owned(),
+                Request::Publish(..) => format!("gets position {value}"),
+                Request::Read(_) | Request::ReadAll | Request::Dequeue | Request::Poll => {
                     format!("returns {value}")
                 }
                 Request::Transaction(steps) if steps.iter().any(|step| step.1.is_none()) => {
@@ -100,7 +102,9 @@ pub(crate) struct History {
     pub(super) events: Vec<usize>,
     /// When each value was acknowledged.
     acknowledged: BTreeMap<u64, Time>,
-    /// Whether some operation has found one of them.
+    /// The positions of the events of a stream that some answer has shown.
+    pub(super) positions: BTreeSet<i64>,
+    /// Whether some operation has found one of the acknowledged values.
     pub(super) has_observed: bool,
     /// Those that were not read back; `None` before that was tried.
     pub(super) lost: Option<BTreeMap<u64, Time>>,
@@ -246,6 +250,7 @@ enum Rule {
     Isolated(Isolation),
     Set { allows_stale: bool },
     Queue(Promise),
+    Stream,
 }
 
 struct Model {
@@ -263,6 +268,7 @@ impl Model {
             Rule::Set { allows_stale } => {
                 collections::check_set(operations, allows_stale).map(|()| true)
             }
+            Rule::Stream => subscriber::check(history).map(|()| true),
             Rule::Queue(promise) => collections::check_queue(operations, promise).map(|()| true),
         };
         self.is_undecided = is_decided == Ok(false);
@@ -341,6 +347,7 @@ pub(super) fn invariants(client: Option<&Client>) -> Vec<Invariant> {
         Workload::Register | Workload::Keys => (LINEARIZABILITY, Rule::Linearizable),
         Workload::Set => (READS, Rule::Set { allows_stale: client.stale_reads != Some(false) }),
         Workload::Queue => (DELIVERY, Rule::Queue(Promise::of(client))),
+        Workload::Stream => (DELIVERY, Rule::Stream),
         Workload::Append => (ISOLATION, Rule::Isolated(level)),
         Workload::Own => return Vec::from_iter(super::commands::invariant(client)),
     };

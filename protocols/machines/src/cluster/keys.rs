@@ -297,13 +297,16 @@ pub(super) struct Client {
     /// Whether the first operation of a run is `setup`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) setup: bool,
-    /// Number of keys of the workloads `keys` and `append`; by default 5.
+    /// Number of keys of the workloads `keys`, `append` and `stream`; by default 5.
     pub(super) keys: Option<u32>,
     /// Level that the transactions of `append` promise; by default `strict-serializable`.
     pub(super) isolation: Option<Isolation>,
     /// Whether `register` and `keys` also compare and set; by default false.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) cas: Option<bool>,
+    /// Whether `stream` also deletes keys; by default false.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) deletes: Option<bool>,
     /// Whether a read of `set` may lack acknowledged values before the last round; by default true.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) stale_reads: Option<bool>,
@@ -332,6 +335,8 @@ pub(super) enum Workload {
     Queue,
     /// Transactions read lists and append to them.
     Append,
+    /// Changes get positions, and subscribers must get them once, in order and without a gap.
+    Stream,
     /// The client chooses what it does, and checks it with assertions or with its exit status.
     Own,
 }

@@ -10,6 +10,7 @@ use sim_core::time::Time;
 
 use super::Cluster;
 use super::keys::Workload;
+use super::subscriber::FROM_THE_START;
 use super::workload::Request;
 
 #[derive(Clone, Debug)]
@@ -40,6 +41,9 @@ impl LastRound {
             Workload::Register | Workload::Keys => vec![reads.clone(), write, reads],
             Workload::Set => vec![write, only(Request::ReadAll)],
             Workload::Queue => vec![write, only(Request::Dequeue)],
+            Workload::Stream => {
+                vec![write, vec![Some(Request::Subscribe(FROM_THE_START)), Some(Request::Poll)]]
+            }
             Workload::Append => {
                 vec![write, only(Request::Transaction(keys.map(|key| (key, None)).collect()))]
             }

@@ -362,10 +362,11 @@ impl Cluster {
                 format!("say which machines the clients ask: asks = {}", names.join(" or ")),
             );
         }
-        let has_keys = matches!(client.workload, Workload::Keys | Workload::Append);
+        let has_keys =
+            matches!(client.workload, Workload::Keys | Workload::Append | Workload::Stream);
         match client.keys {
             Some(_) if !has_keys => {
-                self.refuse("client.keys", "only `keys` and `append` have several keys");
+                self.refuse("client.keys", "only `keys`, `append` and `stream` have several keys");
             }
             Some(keys) if !(1..=MOST_KEYS).contains(&keys) => {
                 self.refuse("client.keys", format!("it must be from 1 to {MOST_KEYS}"));
@@ -383,6 +384,7 @@ impl Cluster {
                 is_of(Workload::Register) || is_of(Workload::Keys),
                 "`register` and `keys`",
             ),
+            ("deletes", client.deletes.is_some(), is_of(Workload::Stream), "`stream`"),
             ("stale_reads", client.stale_reads.is_some(), is_of(Workload::Set), "`set`"),
             ("delivery", client.delivery.is_some(), is_of(Workload::Queue), "`queue`"),
             ("ordered", client.ordered.is_some(), is_of(Workload::Queue), "`queue`"),

@@ -14,7 +14,7 @@ use super::workload::{Answer, Request};
 const STATES: usize = 200_000;
 
 /// Each operation but the setup, with the places of its two events. Those order events that share an instant.
-fn timed(history: &History) -> Vec<(&Operation, Time, CallOutcome<&Json>)> {
+pub(super) fn timed(history: &History) -> Vec<(&Operation, Time, CallOutcome<&Json>)> {
     let mut turns = vec![Vec::new(); history.operations.len()];
     for (turn, place) in (0..).zip(&history.events) {
         turns[*place].push(Time::from_nanos(turn));
@@ -34,7 +34,10 @@ fn timed(history: &History) -> Vec<(&Operation, Time, CallOutcome<&Json>)> {
     all
 }
 
-fn with_result<R>(outcome: &CallOutcome<&Json>, of: impl Fn(&Json) -> R) -> CallOutcome<R> {
+pub(super) fn with_result<R>(
+    outcome: &CallOutcome<&Json>,
+    of: impl Fn(&Json) -> R,
+) -> CallOutcome<R> {
     match outcome {
         CallOutcome::Ok { at, result } => CallOutcome::Ok { at: *at, result: of(result) },
         CallOutcome::Failed => CallOutcome::Failed,

@@ -20,6 +20,9 @@ const MOST_STEPS: u64 = 4;
 const READS_OF_A_SET: u64 = 8;
 const READS_OF_A_QUEUE: u64 = 3;
 
+/// A subscription is replaced after about so many polls, so that it lives through some faults.
+const POLLS_OF_A_SUBSCRIPTION: u64 = 4;
+
 /// So much of a wrong answer is quoted.
 const QUOTED: usize = 300;
 
@@ -38,6 +41,11 @@ pub(super) enum Request {
     Enqueue(u64),
     Dequeue,
     Transaction(Vec<Step>),
+    /// A key of a stream, and its value unless it is deleted.
+    Publish(u32, Option<u64>),
+    /// With its first position. Until its turn comes, that is a number by which one is chosen.
+    Subscribe(i64),
+    Poll,
     /// With a seed.
     Run(u64),
 }
@@ -94,6 +102,13 @@ impl Client {
             Workload::Register | Workload::Keys => Request::Write(key(), op.id()),
             Workload::Set if reads(READS_OF_A_SET) => Request::ReadAll,
             Workload::Queue if reads(READS_OF_A_QUEUE) => Request::Dequeue,
+            Workload::Stream if reads(2) => match op.below(POLLS_OF_A_SUBSCRIPTION + 1) {
+                0 => Request::Subscribe(op.below(1 << 20) as i64),
+                _ => Request::Poll,
+            },
+            Workload::Stream if self.deletes == Some(true) && op.below(3) == 0 => {
+                Request::Publish(key(), None)
+            }
             Workload::Append if access == Access::Read => {
                 let (first, count) = (key(), self.key_count());
                 let keys = (first..first + count.min(MOST_STEPS as u32)).map(|key| key % count);
@@ -116,6 +131,7 @@ impl Client {
             Workload::Set => Request::Add(op.id()),
             Workload::Queue => Request::Enqueue(op.id()),
             Workload::Append => Request::Transaction(vec![(key, Some(op.id() * 10))]),
+            Workload::Stream => Request::Publish(key, Some(op.id())),
             Workload::Own => Request::Run(op.below(1 << 31)),
         }
     }
@@ -134,7 +150,7 @@ impl Request {
         let fields = match self {
             Self::Setup => json!({ "f": "setup" }),
             Self::Read(key) => json!({ "f": "read", "key": key_name(*key) }),
-            Self::Write(key, value) => {
+            Self::Write(key, value) | Self::Publish(key, Some(value)) => {
                 json!({ "f": "write", "key": key_name(*key), "value": value })
             }
             Self::Swap(key, expected, value) => {
@@ -147,6 +163,9 @@ impl Request {
             Self::Transaction(steps) => {
                 json!({ "f": "txn", "value": Vec::from_iter(steps.iter().map(step)) })
             }
+            Self::Publish(key, None) => json!({ "f": "delete", "key": key_name(*key) }),
+            Self::Subscribe(from) => json!({ "f": "subscribe", "value": from }),
+            Self::Poll => json!({ "f": "poll" }),
             Self::Run(seed) => json!({ "f": "run", "seed": seed }),
         };
         let Json::Object(fields) = fields else { unreachable!("each is an object") };
@@ -158,6 +177,7 @@ impl Request {
         match self {
             Self::Write(_, value)
             | Self::Swap(_, _, value)
+            | Self::Publish(_, Some(value))
             | Self::Add(value)
             | Self::Enqueue(value) => vec![*value],
             Self::Transaction(steps) => steps.iter().filter_map(|(_, value)| *value).collect(),
@@ -171,15 +191,29 @@ impl Request {
             Json::Array(items) => items.iter().filter_map(Json::as_u64).collect(),
             single => Vec::from_iter(single.as_u64()),
         };
-        let Self::Transaction(steps) = self else { return numbers(value) };
+        let steps = match self {
+            Self::Transaction(steps) => steps,
+            Self::Publish(..) => return Vec::new(),
+            Self::Poll => {
+                return value
+                    .as_array()
+                    .into_iter()
+                    .flatten()
+                    .filter_map(|item| item[3].as_u64())
+                    .collect();
+            }
+            _ => return numbers(value),
+        };
         let reads = steps.iter().enumerate().filter(|(_, (_, written))| written.is_none());
         reads.flat_map(|(place, _)| numbers(&value[place][2])).collect()
     }
 
     /// Whether it can succeed where no write could.
     pub(super) fn only_reads(&self) -> bool {
-        matches!(self, Self::Read(_) | Self::ReadAll | Self::Transaction(_))
-            && self.written().is_empty()
+        matches!(
+            self,
+            Self::Read(_) | Self::ReadAll | Self::Transaction(_) | Self::Subscribe(_) | Self::Poll
+        ) && self.written().is_empty()
     }
 
     /// Reads the line with which a client has answered. An error says what was expected.
@@ -245,6 +279,10 @@ impl Request {
                 }
                 Ok(value)
             }
+            Self::Publish(..) | Self::Poll => {
+                let value = value.unwrap_or_default();
+                self.of_stream(Some(&value)).map(|_| value)
+            }
             _ => Ok(Json::Null),
         }
     }
@@ -255,7 +293,9 @@ impl fmt::Display for Request {
         match self {
             Self::Setup => f.write_str("setup"),
             Self::Read(key) => write!(f, "read k{key}"),
-            Self::Write(key, value) => write!(f, "write k{key} = {value}"),
+            Self::Write(key, value) | Self::Publish(key, Some(value)) => {
+                write!(f, "write k{key} = {value}")
+            }
             Self::Swap(key, expected, value) => write!(f, "cas k{key} from {expected} to {value}"),
             Self::Add(value) => write!(f, "add {value}"),
             Self::ReadAll => f.write_str("read"),
@@ -268,6 +308,9 @@ impl fmt::Display for Request {
                 };
                 f.write_str(&Vec::from_iter(steps.iter().map(words)).join(", "))
             }
+            Self::Publish(key, None) => write!(f, "delete k{key}"),
+            Self::Subscribe(from) => write!(f, "subscribe from {from}"),
+            Self::Poll => f.write_str("poll"),
             Self::Run(seed) => write!(f, "run {seed}"),
         }
     }

@@ -15,7 +15,7 @@ use super::value::Value;
 pub struct Anomaly {
     /// Their places in the history.
     pub places: Vec<usize>,
-    /// What is wrong with an element, in words that follow "Element".
+    /// What is wrong. For an element, these words follow "Element".
     pub reason: String,
 }
 

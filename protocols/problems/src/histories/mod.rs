@@ -7,6 +7,7 @@ mod model;
 mod anomaly;
 mod witness;
 mod counter;
+pub mod stream;
 
 use std::collections::BTreeMap;
 
