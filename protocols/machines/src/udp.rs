@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
 
+use sim_core::digest::Digest;
 use sim_core::id::NodeId;
 
 use crate::Uncompared;
@@ -55,6 +56,8 @@ pub(crate) struct Port {
     /// The only sender that it takes, if it is connected.
     pub(crate) peer: Option<Peer>,
     pub(crate) buffer: Option<usize>,
+    /// Whether it was bound with `SO_REUSEPORT`.
+    pub(crate) is_shared: bool,
     /// Whether the next call reports that the peer has refused a datagram.
     pub(crate) is_refused: bool,
     queue: VecDeque<Datagram>,
@@ -107,9 +110,20 @@ impl Udp {
         self.0.range(Endpoint::with_port(endpoint.port)).any(|(other, _)| other.overlaps(endpoint))
     }
 
-    pub(crate) fn bind(&mut self, endpoint: Endpoint, port: Port) {
-        assert!(endpoint.port != 0 && !self.is_bound(endpoint), "a free port was chosen");
+    /// Whether all sockets in the way of an endpoint have `SO_REUSEPORT` (socket(7)).
+    pub(crate) fn can_share(&self, endpoint: Endpoint) -> bool {
+        let mut all = self.0.range(Endpoint::with_port(endpoint.port));
+        all.all(|(other, port)| port.is_shared || !other.overlaps(endpoint))
+    }
+
+    /// Returns the endpoint that tells it from those with which it shares its port.
+    pub(crate) fn bind(&mut self, mut endpoint: Endpoint, port: Port) -> Endpoint {
+        assert!(endpoint.port != 0 && self.can_share(endpoint), "a free port was chosen");
+        while self.0.contains_key(&endpoint) {
+            endpoint.share += 1;
+        }
         self.0.insert(endpoint, port);
+        endpoint
     }
 
     pub(crate) fn close(&mut self, endpoint: Endpoint) {
@@ -120,16 +134,25 @@ impl Udp {
         self.0.entry(endpoint).or_default()
     }
 
-    fn port_at(&mut self, at: Endpoint) -> Option<&mut Port> {
-        let mut all = self.0.range_mut(Endpoint::with_port(at.port));
-        all.find(|(endpoint, _)| endpoint.overlaps(at)).map(|(_, port)| port)
+    /// The socket that gets what a peer sends. As in Linux, a connected one comes first, and then one with that very address.
+    /// The peer decides among equals.
+    fn port_at(&mut self, at: Endpoint, peer: Peer) -> Option<&mut Port> {
+        let mut takers = Vec::new();
+        for (endpoint, port) in self.0.range_mut(Endpoint::with_port(at.port)) {
+            if endpoint.overlaps(at) && port.peer.is_none_or(|own| own == peer) {
+                takers.push(((port.peer.is_some(), endpoint.scope == at.scope), port));
+            }
+        }
+        let best = takers.iter().map(|(rank, _)| *rank).max()?;
+        takers.retain(|(rank, _)| *rank == best);
+        let choice = Digest::of(&(peer.node, peer.port)) as usize % takers.len();
+        Some(takers.swap_remove(choice).1)
     }
 
     /// Returns whether a socket is there to take it.
     pub(crate) fn receive(&mut self, datagram: Datagram) -> bool {
-        let takes = |port: &&mut Port| port.peer.is_none_or(|peer| peer == datagram.sender());
         let at = Endpoint::one(datagram.addresses.0[1], datagram.port);
-        let Some(port) = self.port_at(at).filter(takes) else { return false };
+        let Some(port) = self.port_at(at, datagram.sender()) else { return false };
         if port.bytes < port.buffer.unwrap_or(BUFFER_BYTES) {
             port.bytes += datagram.bytes.len() + OVERHEAD_BYTES;
             port.queue.push_back(datagram);
@@ -140,7 +163,7 @@ impl Udp {
 
     /// Tells a connected socket that nothing has the port of its peer.
     pub(crate) fn refuse(&mut self, own: Endpoint, peer: Peer) {
-        if let Some(port) = self.port_at(own).filter(|port| port.peer == Some(peer)) {
+        if let Some(port) = self.port_at(own, peer).filter(|port| port.peer == Some(peer)) {
             port.is_refused = true;
             port.wake_all();
         }

@@ -137,10 +137,12 @@ impl Socket {
             while endpoint.port == 0 || port == 0 && state.udp.is_bound(endpoint) {
                 endpoint.port = state.tcp.ephemeral_port();
             }
-            if state.udp.is_bound(endpoint) {
-                return Err(self.in_use());
+            self.unbound.is_shared = self.options.of_tcp().shares_port;
+            let shares = self.unbound.is_shared && state.udp.can_share(endpoint);
+            if state.udp.is_bound(endpoint) && !shares {
+                return Err(Errno(EADDRINUSE));
             }
-            state.udp.bind(endpoint, std::mem::take(&mut self.unbound));
+            endpoint = state.udp.bind(endpoint, std::mem::take(&mut self.unbound));
         } else {
             if port == 0 {
                 endpoint.port = state.tcp.ephemeral_port();
@@ -159,16 +161,6 @@ impl Socket {
         match self.endpoint.port {
             0 => action(&mut self.unbound),
             _ => action(self.machine.lock().udp.port(self.endpoint)),
-        }
-    }
-
-    fn in_use(&self) -> synod_tracer::Error {
-        match self.options.number([SOL_SOCKET, SO_REUSEPORT]) {
-            Some(_) => Refused(
-                "but sockets of UDP that share a port through SO_REUSEPORT are not simulated"
-                    .to_owned(),
-            ),
-            None => Errno(EADDRINUSE),
         }
     }
 

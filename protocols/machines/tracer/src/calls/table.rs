@@ -162,7 +162,7 @@ pub const TABLE: &[Section] = table! { (os, thread, all)
         SYS_socket: (family: c_int, kind: c_int, protocol: c_int), Partly("There are TCP, UDP and `NETLINK_ROUTE`, and for a program Unix sockets. Other families and raw sockets are refused."),
             any => sockets::create(os, family, kind, protocol);
         SYS_socketpair: (family: c_int, kind: c_int, protocol: c_int, ends: Pointer), Full, any => sockets::pair(os, family, kind, ends);
-        SYS_bind: (fd: Fd, address: Pointer, length: c_int), Partly("Two sockets of UDP that share a port through `SO_REUSEPORT` are refused."), any => sockets::bind(os, fd, address, length);
+        SYS_bind: (fd: Fd, address: Pointer, length: c_int), Full, any => sockets::bind(os, fd, address, length);
         SYS_listen: (fd: Fd, backlog: u32), Full, any => os.listen(fd, backlog as usize);
         SYS_accept4: (fd: Fd, address: Pointer, length: Pointer, flags: Flags<NEW>), Full, any => sockets::accept(os, fd, address, length, flags);
         SYS_connect: (fd: Fd, address: Pointer, length: c_int), Partly("An address outside the simulation is refused, and so is a named Unix socket of datagrams."), any => sockets::connect(os, fd, address, length);
