@@ -37,12 +37,13 @@ pub fn explain(first_reason: &str, case: Rerun<'_>) -> Option<String> {
         return None;
     }
     if let Some(reason) = failure_under(case, Rules { guarantees: Guarantee::ALL, ..strict }) {
-        let how = if reason == first_reason {
-            String::new()
-        } else {
-            format!(", where it violates `{reason}`")
-        };
-        return Some(format!("The case also fails with the milder disk of {common}{how}."));
+        let disk = format!("the milder disk of {common}");
+        return Some(match reason == first_reason {
+            true => format!("The case also fails with {disk}."),
+            false => format!(
+                "With {disk}, the case fails in another way ({reason}), so this failure may depend on the strict disk."
+            ),
+        });
     }
 
     let alone = Guarantee::ALL.chunks(1).find(|guarantees| passes(Rules { guarantees, ..strict }));

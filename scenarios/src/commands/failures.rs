@@ -254,10 +254,16 @@ fn keep_logs(point: &Point, seed: u64, dir: &Path, terminal: &Terminal) {
         point.simulation.programs().filter(|_| point.simulation.facts().is_repeatable)
     {
         return match programs.export(seed, dir) {
-            Ok(()) => terminal.note(&format!(
-                "logs     {}, with each disk and the history",
-                quoted(&dir.to_string_lossy())
-            )),
+            Ok(has_strict_loss) => {
+                let folder = quoted(&dir.to_string_lossy());
+                terminal.note(&format!("logs     {folder}, with each disk and the history"));
+                if has_strict_loss {
+                    terminal.warn(
+                        "a power failure of this run has lost data on a disk that keeps only what POSIX promises. To see \
+                         whether the failure depends on that, add file_system=common",
+                    );
+                }
+            }
             Err(error) => {
                 terminal.warn(&format!("cannot store the logs and disks of the machines: {error}"));
             }

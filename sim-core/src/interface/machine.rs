@@ -99,11 +99,11 @@ pub trait Programs: Send + Sync {
     fn diagnose(&self, seed: u64) -> Vec<String>;
 
     /// Writes the history of a run, and the log and the disk of each machine, into a folder. It repeats that run, unless it
-    /// was the last that was counted and has failed.
+    /// was the last that was counted and has failed. Returns whether a power failure has lost data there on the strictest disk.
     ///
     /// # Errors
     /// If a file cannot be written.
-    fn export(&self, seed: u64, folder: &Path) -> std::io::Result<()>;
+    fn export(&self, seed: u64, folder: &Path) -> std::io::Result<bool>;
 
     /// Returns the seed and the simulated time of a run that was cancelled, if there is one. [`export`](Self::export) then
     /// writes what that run had done.

@@ -547,11 +547,13 @@ impl Programs for Machines {
         })
     }
 
-    fn export(&self, seed: u64, folder: &Path) -> std::io::Result<()> {
+    fn export(&self, seed: u64, folder: &Path) -> std::io::Result<bool> {
         let kept = lock(&self.remains).take_if(|system| system.run().seed == seed);
         let system =
             kept.or_else(|| self.around(seed, Purpose::Outcome, |inner| (inner.run(seed), ())).2);
-        system.map_or(Ok(()), |system| export::write(&system, folder))
+        let Some(system) = system else { return Ok(false) };
+        export::write(&system, folder)?;
+        Ok(system.run().lossy_rules.is_some_and(|rules| rules.guarantees.is_empty()))
     }
 
     fn cancelled(&self) -> Option<(u64, Time)> {

@@ -151,7 +151,9 @@ pub(crate) fn keep_cancelled<'a>(
     let (programs, (seed, time)) = all.find_map(|it| Some((it, it.cancelled()?)))?;
     let written = FailureFolder::claim(out, scenario, INTERRUPTED, None, seed).and_then(|folder| {
         let dir = folder.dir.clone();
-        folder.fill(|dir| programs.export(seed, dir).map_err(Error::io("write", dir))).map(|()| dir)
+        let export =
+            |dir: &Path| programs.export(seed, dir).map(drop).map_err(Error::io("write", dir));
+        folder.fill(export).map(|()| dir)
     });
     let run = format!("the run with seed {seed} was ended at {:.3} s", time.as_millis_f64() / 1e3);
     Some(match written {

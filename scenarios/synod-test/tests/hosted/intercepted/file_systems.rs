@@ -102,10 +102,7 @@ fn another_failure_on_the_milder_disk_is_no_pass() {
         Ok(false)
     };
     let test = after_crash("1s", write, panics_if_kept).set("loses_all=true");
-    fails(
-        test,
-        &["`intact` is violated", "also fails with the milder disk", "violates `no panic`"],
-    );
+    fails(test, &["`intact` is violated", "the case fails in another way (no panic)"]);
 }
 
 #[test]
