@@ -256,3 +256,25 @@ fn a_node_that_becomes_steady_on_a_stalled_disk_has_recovered() {
     let desk = desk_of_script("search-steady", text, script);
     desk.says("test cluster.toml --seeds 0..1 search.faults=[]", 0, "restarts after errors: 1");
 }
+
+#[test]
+fn stored_runs_and_saved_cases_keep_where_the_clients_stand() {
+    let text = format!(
+        "never = ['again']\n{}[client]\ncount = 1\nworkload = 'own'\ncommands.run = '/bin/true'\n",
+        IDLE.replace("/bin/sleep 9999", "/bin/sh run.sh")
+    );
+    let desk = desk_of_script(
+        "search-placement",
+        &text,
+        "[ -e mark ] && echo again\n: >mark\nexec sleep 9999\n",
+    );
+    desk.says("cluster.toml partition=db0 for=1s client_placement=both-sides seeds=1 rate=2/s --no-figures", 0, "PASS");
+    assert!(desk.text("results/latest/scenario.resolved.toml").contains("both-sides"));
+
+    interrupted_at(
+        &desk,
+        "test cluster.toml search.faults=[\"kill\",\"partition\"]",
+        "its logs are in",
+    );
+    assert!(desk.text("cluster.synod/never.toml").contains("both-sides"));
+}

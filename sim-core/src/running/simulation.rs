@@ -591,8 +591,10 @@ fn build<P: Protocol>(
 fn merged(own: &dyn erased_serde::Serialize, parts: &[&mut dyn Part]) -> Json {
     let mut all = serde_json::to_value(own).unwrap_or_default();
     for part in parts {
-        if let (Json::Object(all), Json::Object(more)) = (&mut all, part.resolved()) {
-            all.extend(more);
+        let Json::Object(more) = part.resolved() else { continue };
+        // A section without keys of its own is null until it gets one.
+        for (key, value) in more {
+            all[key] = value;
         }
     }
     all
