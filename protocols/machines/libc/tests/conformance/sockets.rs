@@ -8,7 +8,7 @@ use std::io::{self, ErrorKind, Read, Write};
 use std::net::{
     IpAddr, Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr, TcpListener, TcpStream, UdpSocket,
 };
-use std::os::fd::AsRawFd;
+use std::os::fd::{AsRawFd, OwnedFd};
 use std::os::unix::net::{UnixDatagram, UnixStream};
 use std::path::Path;
 use std::{iter, thread};
@@ -48,6 +48,7 @@ probes![
     tcp_options_inherited,
     plain_udp,
     udp_refused,
+    udp_shared_port,
     udp_overflow,
     unix_pair,
     unix_stream_shutdown,
@@ -93,9 +94,14 @@ fn get_option(socket: &impl AsRawFd, (level, name): SocketOption) -> io::Result<
 
 /// A socket that is bound but does not listen, which std cannot make.
 fn reserve(port: u16, reuses_address: bool) -> io::Result<TcpListener> {
+    bind_with(libc::SOCK_STREAM, libc::SO_REUSEADDR, reuses_address, port).map(TcpListener::from)
+}
+
+/// A socket of some kind that has an option or not before it is bound.
+fn bind_with(kind: c_int, option: c_int, is_set: bool, port: u16) -> io::Result<OwnedFd> {
     // SAFETY: the call takes no pointer, and its descriptor is new.
-    let socket = unsafe { adopt(libc::socket(libc::AF_INET, libc::SOCK_STREAM, 0)) }?;
-    set_option(&socket, (libc::SOL_SOCKET, libc::SO_REUSEADDR), c_int::from(reuses_address))?;
+    let socket = unsafe { adopt(libc::socket(libc::AF_INET, kind, 0)) }?;
+    set_option(&socket, (libc::SOL_SOCKET, option), c_int::from(is_set))?;
     let address = libc::sockaddr_in {
         sin_family: libc::AF_INET as libc::sa_family_t,
         sin_port: port.to_be(),
@@ -105,7 +111,7 @@ fn reserve(port: u16, reuses_address: bool) -> io::Result<TcpListener> {
     let size = size_of_val(&address) as u32;
     // SAFETY: `address` has `size` bytes.
     check(unsafe { libc::bind(socket.as_raw_fd(), (&raw const address).cast(), size) })?;
-    Ok(socket.into())
+    Ok(socket)
 }
 
 /// Makes an IPv4 socket, and an IPv6 listener with the same port.
@@ -394,6 +400,28 @@ fn udp_refused(_: &Path) -> io::Result<impl Debug> {
     sender.connect(address)?;
     sender.send(b"x")?;
     Ok(sender.recv(&mut [0]))
+}
+
+fn udp_shared_port(_: &Path) -> io::Result<impl Debug> {
+    const SENDERS: usize = 40;
+    let bind = |shares, port| {
+        bind_with(libc::SOCK_DGRAM, libc::SO_REUSEPORT, shares, port).map(UdpSocket::from)
+    };
+    let (first, plain) = (bind(true, 0)?, udp_socket()?);
+    let address = first.local_addr()?;
+    let refused = [bind(false, address.port()), bind(true, plain.local_addr()?.port())];
+    let both = [bind(true, address.port())?, first];
+
+    for _ in 0..SENDERS {
+        udp_socket()?.send_to(b"x", address)?;
+    }
+    thread::sleep(MOMENT);
+    let mut counts = Vec::new();
+    for socket in both {
+        socket.set_nonblocking(true)?;
+        counts.push(iter::from_fn(|| socket.recv(&mut [0]).ok()).count());
+    }
+    Ok((refused.map(|it| it.map(drop)), counts.contains(&0), counts.iter().sum::<usize>()))
 }
 
 fn udp_overflow(_: &Path) -> io::Result<impl Debug> {
