@@ -54,10 +54,38 @@ pub(super) const TOURS: usize = 2;
 /// Nobody knows at which of its steps a node is most vulnerable, so it is hit at several.
 const BLOWS_OF_A_CATCH_UP: usize = 3;
 
+/// A storm with stalls begins with so many bursts. They come as often as the places of the stalls change.
+const FIRST_BURSTS: u64 = 12;
+const BURSTS_IN_A_TIMEOUT: u64 = 5;
+
 /// The faults of a storm, and the stretch of load for each of its episodes.
 pub(super) struct Storm {
     pub(super) faults: Vec<Json>,
     pub(super) episodes: Vec<Stretch>,
+}
+
+impl Storm {
+    /// Puts bursts without a fault before its episodes. Stalled threads race only where requests meet at a host that serves.
+    pub(super) fn begin_with_bursts(&mut self, timeout: Duration) {
+        let interval = part(timeout, BURSTS_IN_A_TIMEOUT);
+        let delay = interval * FIRST_BURSTS;
+        for fault in &mut self.faults {
+            for key in ["at", "since", "until"] {
+                if let Some(time) = fault[key].as_str().and_then(|it| it.parse::<Duration>().ok()) {
+                    fault[key] = json!(time + delay);
+                }
+            }
+        }
+        for episode in &mut self.episodes {
+            (episode.start, episode.end) = (episode.start + delay, episode.end + delay);
+        }
+        let burst = |place| Stretch {
+            start: interval * place,
+            end: interval * (place + 1),
+            need: Need::Burst,
+        };
+        self.episodes.splice(..0, (0..FIRST_BURSTS).map(burst));
+    }
 }
 
 /// What sets an episode off.

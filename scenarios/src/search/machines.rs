@@ -147,9 +147,12 @@ impl Base<'_> {
                 return Drawn { document, way: FIRST_BOOT, paths, window: None };
             }
         };
+        self.draw_conditions(&mut document, &mut paths, dice);
+        if !has_own_load && !key::STALLS.at(&document).is_null() {
+            storm.begin_with_bursts(self.timeout);
+        }
         storm.faults.iter_mut().for_each(|fault| self.postpone(fault, &["at", "since", "until"]));
         self.add_faults(&mut document, storm.faults);
-        self.draw_conditions(&mut document, &mut paths, dice);
 
         let span = storm.episodes.last().expect("a storm has an episode").end;
         if !has_own_load {

@@ -27,6 +27,8 @@ pub(super) enum Need {
     Reads,
     /// Logs have to grow within this time.
     Writes(Duration),
+    /// Requests have to meet at one host, once.
+    Burst,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -61,6 +63,7 @@ impl Clients {
         for &Stretch { start, end, need } in all {
             let (span, count) = (end.saturating_sub(start), size / 2 + dice.below(size));
             let pattern = match need {
+                Need::Burst => Pattern::Bursts,
                 _ if dice.one_in(6) => Pattern::Bursts,
                 Need::Any => dice.pick(&[Pattern::Mixed, Pattern::Mixed, Pattern::ReadBack]),
                 Need::Reads => dice.pick(&[
@@ -78,6 +81,9 @@ impl Clients {
                 Need::Writes(within) => {
                     let count = dice.pick(&[count.div_ceil(3), count + size]);
                     self.stretch(pattern, [start, within], count, dice)
+                }
+                Need::Burst => {
+                    self.stretch(pattern, [start, span], size.min(self.count.into()), dice)
                 }
                 _ if pattern == Pattern::ReadBack => self.read_backs([start, span], count, dice),
                 _ => self.stretch(pattern, [start + gap, span.saturating_sub(gap)], count, dice),

@@ -27,7 +27,7 @@ const OF_LOCKS: [&str; 6] = ["pthread_", "sem_", "mtx_", "cnd_", "runtime.chan",
 /// A stub that leads to an imported function is no longer than this.
 const STUB_BYTES: usize = 16;
 
-/// What an instruction does. Each kind gets the same share of stalls, although there are far fewer locks than reads.
+/// What an instruction does. Each kind gets its own share of the stalls, since there are far fewer locks than reads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Kind {
     /// It is atomic, or calls a function that locks.

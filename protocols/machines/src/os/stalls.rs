@@ -24,12 +24,13 @@ const AFTER_A_WRITE: &str = "after a write";
 const STALL_ODDS: u64 = 16;
 const STALLS_IN_A_TIMESCALE: u64 = 50;
 
-/// The stalls of a process in one round are together about as long as that round, at most.
+/// In one round, the stalls at each kind of place are together about as long as that round, at most.
 const ROUNDS_IN_A_TIMESCALE: u64 = 5;
 
 /// A round has many short stalls or a few long ones: so many places of each kind, and up to this part of the timescale.
-/// Requests that arrive together overtake each other within a millisecond, but Go preempts a goroutine only after ten.
-const INTENSITIES: [(u64, u64); 3] = [(2, 16), (6, 32), (18, 128)];
+/// Most races lie beside a lock. Requests that arrive together overtake each other within a millisecond, but Go preempts a goroutine only after ten.
+const INTENSITIES: [([u64; Kind::ALL.len()], u64); 3] =
+    [([8, 2, 1], 16), ([16, 6, 3], 32), ([24, 18, 9], 128)];
 
 /// Each breakpoint costs two real calls, so a process gets only a sample of the places of a large file.
 const MOST_PLACES_OF_A_KIND: usize = 3_000;
@@ -53,7 +54,7 @@ struct Places {
     executed: BTreeMap<u64, Kind>,
     counts: [u64; Kind::ALL.len()],
     /// What the stalls of the current round have taken.
-    spent: u64,
+    spent: [u64; Kind::ALL.len()],
 }
 
 impl Places {
@@ -64,13 +65,13 @@ impl Places {
         let (chosen, part) = INTENSITIES[intensity as usize];
         let bits = Digest::of(&(self.seed, round, place));
         let (lot, share) = (bits >> 32, bits & u64::from(u32::MAX));
-        let is_chosen = (lot * self.counts[kind as usize]) >> 32 < chosen;
+        let is_chosen = (lot * self.counts[kind as usize]) >> 32 < chosen[kind as usize];
         is_chosen.then(|| ((u128::from(share) * u128::from(self.timescale / part)) >> 32) as u64)
     }
 
     /// Returns the places that need a breakpoint.
     fn begin_round(&mut self, round: u64) -> Vec<u64> {
-        self.spent = 0;
+        self.spent = [0; _];
         let mut chosen = Vec::new();
         for (place, kind) in &self.executed {
             chosen.extend(self.stall(round, *place, *kind).map(|_| *place));
@@ -84,11 +85,13 @@ impl Places {
             self.executed.insert(place, kind);
             self.counts[kind as usize] += 1;
         }
-        let time = self.stall(round, place, *self.executed.get(&place)?)?;
-        if self.spent >= self.timescale / ROUNDS_IN_A_TIMESCALE {
+        let kind = *self.executed.get(&place)?;
+        let time = self.stall(round, place, kind)?;
+        let spent = &mut self.spent[kind as usize];
+        if *spent >= self.timescale / ROUNDS_IN_A_TIMESCALE {
             return None;
         }
-        self.spent += time;
+        *spent += time;
         Some(Duration::from_nanos(time))
     }
 }
@@ -184,7 +187,7 @@ impl Thread {
             unreached,
             executed: BTreeMap::new(),
             counts: [0; _],
-            spent: 0,
+            spent: [0; _],
         })
     }
 

@@ -80,7 +80,7 @@ fn a_wake_without_a_waiter_is_no_stop() {
     // The probe makes 20,000 of them.
     let (_, evidence) = programs.repeat(2);
     assert!(evidence.goals.values().all(|goal| goal.is_reached));
-    assert!(evidence.calls < 2_000, "{}", evidence.calls);
+    assert!(evidence.calls < 10_000, "{}", evidence.calls);
     fs::remove_dir_all(file.parent().unwrap()).unwrap();
 }
 

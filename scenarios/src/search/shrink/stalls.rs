@@ -53,13 +53,12 @@ impl Shrinker<'_> {
             let [even, odd] =
                 [0, 1].map(|skip| Vec::from_iter(places.iter().skip(skip).step_by(2).cloned()));
             let halves = [first, second, &even, &odd].map(|half| with_places(&base, half));
-            if self
-                .try_on(&halves, Allow::Any, 0)
-                .or_else(|| self.try_all(&halves, Allow::Any))
-                .is_none()
-            {
+            // A halving that succeeds is free. There are few, and they would leave nothing for the faults.
+            let work = self.work;
+            if self.try_on(&halves, Allow::Any, 0).is_none() {
                 return;
             }
+            self.work = work;
         }
     }
 }
