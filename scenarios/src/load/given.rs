@@ -31,9 +31,21 @@ const SAID: [&str; 13] = [
     "workload.answers",
 ];
 
-/// These tables of a file of machines are too long for a heading.
-const TABLES_OF_MACHINES: [&str; 9] =
-    ["client", "vars", "search", "job", "agent", "providers", "script", "tool", "incident"];
+/// These tables and patterns of a file of machines are too long for a heading.
+const TABLES_OF_MACHINES: [&str; 12] = [
+    "leader",
+    "follower",
+    "operator",
+    "client",
+    "vars",
+    "search",
+    "job",
+    "agent",
+    "providers",
+    "script",
+    "tool",
+    "incident",
+];
 
 /// The longest value that is repeated.
 const LONGEST: usize = 28;
