@@ -266,9 +266,9 @@ fn stored_runs_and_saved_cases_keep_where_the_clients_stand() {
     let desk = desk_of_script(
         "search-placement",
         &text,
-        "[ -e mark ] && echo again\n: >mark\nexec sleep 9999\n",
+        "echo boots\n[ -e mark ] && echo again\n: >mark\nexec sleep 9999\n",
     );
-    desk.says("cluster.toml partition=db0 for=1s client_placement=both-sides seeds=1 rate=2/s --no-figures", 0, "PASS");
+    desk.says("cluster.toml partition=db0 for=1s client_placement=both-sides seeds=1 rate=2/s --no-figures", 20, "had no effect");
     assert!(desk.text("results/latest/scenario.resolved.toml").contains("both-sides"));
 
     interrupted_at(

@@ -65,6 +65,12 @@ mod long_runs;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod machines;
 mod cluster_search;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod races;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod operating;
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod streams;
 mod maelstrom;
 mod metrics;
 mod mechanisms;

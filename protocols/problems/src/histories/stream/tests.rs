@@ -1,3 +1,5 @@
+//! Each rule of a stream fails a history, and a sound server breaks none.
+
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 

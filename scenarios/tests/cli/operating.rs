@@ -1,0 +1,106 @@
+//! Faults that wait for printed lines or hit the leader, and the commands of an operator.
+
+use crate::driver::Desk;
+
+/// The first machine leads at first. The second takes over after five seconds.
+const ELECTION: &str = "if [ $1 = 0 ]; then [ -e led ] || echo 'I lead term 7'; : >led; else sleep 5; echo 'I lead term 8'; fi\n\
+                        exec sleep 9999\n";
+
+fn desk_of(test: &str, text: &str, script: &str) -> Desk {
+    let desk = Desk::new(test);
+    let machines = "[[machine]]\nname = 'db'\ncount = 2\ncommand = '/bin/sh run.sh {{index}}'\n";
+    desk.put("cluster.toml", text.replace("MACHINES", machines));
+    desk.put("run.sh", script);
+    desk
+}
+
+/// That of the only run of the last sweep.
+fn metric(desk: &Desk, name: &str) -> String {
+    let text = desk.text("results/latest/runs.csv");
+    let mut table = csv::Reader::from_reader(text.as_bytes());
+    let place = table.headers().unwrap().iter().position(|it| it == name).expect(name);
+    table.records().next().unwrap().unwrap()[place].to_owned()
+}
+
+#[test]
+fn a_pattern_names_the_leader_for_faults_and_metrics() {
+    let text = "MACHINES[client]\nworkload = 'own'\ncommands.run = '/bin/true'\n";
+    let desk = desk_of("lines-leader", text, ELECTION);
+    desk.says("cluster.toml crash=leader", 3, "give the line that a new leader prints");
+
+    let sweep = "at=3s for=4s rate=2/s seeds=1 --no-figures";
+    for (pattern, kind) in [(r"lead.term.(\d+)", "crash"), ("I.lead", "kill")] {
+        desk.says(&format!("cluster.toml leader={pattern} {kind}=leader {sweep}"), 0, "PASS");
+        let failover: f64 = metric(&desk, "failover_ms").parse().unwrap();
+        assert!((1_990.0..2_050.0).contains(&failover), "{kind}: {failover}");
+    }
+    desk.says("trace cluster.toml leader=I.lead crash=leader at=6s for=1s", 0, "crash {db1}");
+    desk.says(&format!("cluster.toml leader=elected crash=leader {sweep}"), 20, "UNDECIDED");
+}
+
+#[test]
+fn a_fault_comes_between_a_line_and_the_next_call() {
+    let fault = "[[fault]]\nkind = 'crash'\nhow = 'kill'\non = 'line'\nmatches = 'begins on 1'\ntarget = 'source'\nrestart_after = '1s'\n";
+    let script = "[ -e begun ] && [ ! -e done ] && echo torn on $1\nsleep 2\n: >begun\necho begins on $1\n: >done\nexec sleep 9999\n";
+    let desk = desk_of("lines-fault", &format!("never = ['torn']\nMACHINES{fault}"), script);
+    desk.says("cluster.toml seeds=1 --no-figures", 10, "torn on 1");
+
+    desk.put("run.sh", script.replace("begins", "starts"));
+    desk.says("cluster.toml seeds=2 --no-figures", 20, "had an effect");
+}
+
+#[test]
+fn a_wait_for_a_line_needs_a_pattern_and_programs() {
+    let fault = "[[fault]]\nkind = 'pause'\ntarget = 'source'\nfor = '1s'\non = 'line'\n";
+    for (text, words) in [
+        (format!("MACHINES{fault}"), "needs `matches`"),
+        (format!("MACHINES{fault}matches = '('\n"), "no regular expression"),
+        (format!("protocol = 'raft'\n{fault}matches = 'x'\n"), "print lines"),
+    ] {
+        desk_of("lines-wrong", &text, "").says("cluster.toml", 3, words);
+    }
+}
+
+const OPERATOR: &str = "never = ['half a backup']\nMACHINES[operator]\n\
+                        commands.look = '/bin/echo panic: only the words of a command'\n\
+                        commands.backup = ['/bin/sh', '-c', ': >{{host}}.part; mv {{host}}.part whole']\n";
+
+const RECOVERY: &str = "echo boots\n[ -e db$1.part ] && echo half a backup\nexec sleep 9999\n";
+
+#[test]
+fn the_search_runs_each_command_and_aims_faults_into_it() {
+    let desk = desk_of("operator-search", OPERATOR, RECOVERY);
+    let said =
+        desk.says("test cluster.toml search.faults=[\"operate\"] search.runs=5", 0, "operate");
+    assert!(said.out.contains(r#"operator "backup", operator "look""#), "{}", said.out);
+
+    desk.says("test cluster.toml search.faults=[\"operate\",\"kill\"]", 10, "half a backup");
+    let case = desk.text("cluster.synod/never.toml");
+    assert_eq!(case.matches("kind = \"operate\"").count(), 1, "{case}");
+    assert!(case.contains("command = \"backup\""), "{case}");
+}
+
+#[test]
+fn a_command_that_never_succeeds_or_does_not_exist_is_no_pass() {
+    let text = OPERATOR.replace("/bin/echo panic:", "/bin/ls");
+    let desk = desk_of("operator-wrong", &text, RECOVERY);
+    let test = "test cluster.toml search.faults=[\"operate\"] search.runs=5";
+    desk.says(
+        test,
+        20,
+        "`look` never succeeded; at first it exited with status 2: /bin/ls: cannot access",
+    );
+    desk.says("cluster.toml operate=db0 command=look seeds=1 --no-figures", 20, "look");
+    desk.says("cluster.toml operate=db0 command=compact", 3, "are backup, look");
+    desk.says("raft operate=n0 command=compact", 3, "raft has none");
+}
+
+#[test]
+fn a_secret_of_a_command_is_not_stored() {
+    let text = OPERATOR.replace("panic:", "--password hunter2hunter2");
+    let desk = desk_of("operator-secret", &text, RECOVERY);
+    desk.says("cluster.toml operate=db0 command=look seeds=1 --no-figures", 0, "PASS");
+    assert!(!desk.text("results/latest/scenario.resolved.toml").contains("hunter2"));
+    let said = desk.says("trace cluster.toml operate=db0 command=look --all", 0, "only the words");
+    assert!(!said.out.contains("hunter2"), "{}", said.out);
+}
