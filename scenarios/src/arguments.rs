@@ -286,7 +286,7 @@ pub(crate) struct FuzzArgs {
 
 #[derive(Args, Debug)]
 pub(crate) struct CheckArgs {
-    /// History: Jepsen's EDN or log, or JSON or CSV with the same fields; also Elle's transactions.
+    /// History: Jepsen's EDN or log, or JSON or CSV with the same fields; also Elle's transactions, and streams.
     pub(crate) history: PathBuf,
     /// Object that was to give the answers; by default it follows from the operations.
     #[arg(long, value_enum)]
