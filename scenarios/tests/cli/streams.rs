@@ -15,6 +15,7 @@ fn a_sound_stream_passes_and_broken_ones_fail() {
 
     for (bug, words) in [
         ("stuck", "never gets position"),
+        ("only-backlog", "never gets position"),
         ("silent-trim", "an event skips"),
         ("no-deletions", "skips the deletion"),
     ] {

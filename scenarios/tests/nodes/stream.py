@@ -7,15 +7,17 @@ from typing import Any
 bug = sys.argv[1]
 log: list[list[Any]] = []
 cursor = 0
+# The length of the log when the subscription began.
+backlog = 0
 
 # It keeps so many events.
 KEPT = 10
 
 
 def perform(operation: dict[str, Any]) -> Any:
-    global cursor
+    global cursor, backlog
     if operation["f"] == "subscribe":
-        cursor = operation["value"]
+        cursor, backlog = operation["value"], len(log)
         return None
     if operation["f"] != "poll":
         log.append(["event", 2 * len(log) + 2, operation["key"], operation.get("value")])
@@ -23,6 +25,8 @@ def perform(operation: dict[str, Any]) -> Any:
 
     kept = log[-KEPT:]
     items = [event for event in kept if event[1] >= cursor][:3]
+    if bug == "only-backlog":
+        items = [event for event in items if event[1] <= 2 * backlog]
     if bug == "stuck" and len(log) > 3 * KEPT:
         return []
     if len(log) > KEPT and cursor < kept[0][1] and bug != "silent-trim":

@@ -41,8 +41,10 @@ impl LastRound {
             Workload::Register | Workload::Keys => vec![reads.clone(), write, reads],
             Workload::Set => vec![write, only(Request::ReadAll)],
             Workload::Queue => vec![write, only(Request::Dequeue)],
+            // A subscription gets old events and new ones in different ways, so a write follows it too.
             Workload::Stream => {
-                vec![write, vec![Some(Request::Subscribe(FROM_THE_START)), Some(Request::Poll)]]
+                let (subscribe, poll) = (Request::Subscribe(FROM_THE_START), Some(Request::Poll));
+                vec![write, vec![Some(subscribe), poll.clone(), None, poll]]
             }
             Workload::Append => {
                 vec![write, only(Request::Transaction(keys.map(|key| (key, None)).collect()))]

@@ -54,7 +54,7 @@ pub(super) struct Subscriber {
     host: Option<NodeId>,
     /// The position from which it would resume.
     next: Option<i64>,
-    /// The highest position that was known when it last chose one.
+    /// The highest position that was known when it last chose one, or that it has written since.
     end: i64,
 }
 
@@ -106,7 +106,10 @@ impl Subscriber {
         let before = self.next;
         match (request, answer) {
             (Request::Subscribe(_), Answer::Ok(_)) => self.host = Some(host),
-            (Request::Publish(..), Answer::Ok(position)) => known.extend(position.as_i64()),
+            (Request::Publish(..), Answer::Ok(position)) => {
+                known.extend(position.as_i64());
+                self.end = self.end.max(position.as_i64().unwrap_or(0));
+            }
             (Request::Poll, Answer::Ok(value)) => {
                 let Ok(Step::Poll(items)) = request.of_stream(Some(value)) else {
                     unreachable!("its form was checked")
@@ -135,7 +138,7 @@ impl Subscriber {
         self.next = self.next.max(Some(next));
     }
 
-    /// The position that it still waits for, of those that were known when it chose its first.
+    /// That position, while it still waits for it.
     pub(super) fn lacks(&self) -> Option<i64> {
         self.next.is_some_and(|next| next <= self.end).then_some(self.end)
     }
