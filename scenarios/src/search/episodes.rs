@@ -52,7 +52,7 @@ pub(super) const OF_DISKS: [&str; 3] = [DISK_STALL, DISK_FULL, DISK_FAIL];
 pub(super) const TOURS: usize = 2;
 
 /// Nobody knows at which of its steps a node is most vulnerable, so it is hit at several.
-const BLOWS_OF_A_CATCH_UP: usize = 3;
+const BLOWS_OF_A_TASK: usize = 3;
 
 /// A storm with stalls begins with so many bursts. They come as often as the places of the stalls change.
 const FIRST_BURSTS: u64 = 12;
@@ -325,6 +325,14 @@ impl<'a> Episode<'a> {
             {
                 self.fall_behind(kind);
             }
+            PARTITION | PAUSE
+                if is_aimed
+                    && self.can_fall_behind()
+                    && self.stage.draws(KILL)
+                    && self.dice.one_in(4) =>
+            {
+                self.miss_a_restart(kind);
+            }
             OPERATE => self.operate(is_aimed),
             DISK_STALL => self.hand_over(None, true),
             PARTITION if self.dice.one_in(6) => self.hand_over(None, false),
@@ -488,31 +496,52 @@ impl<'a> Episode<'a> {
     /// A node misses some writes, and is hit while it catches up.
     fn fall_behind(&mut self, kind: &str) {
         let role = self.other_role();
-        let (node, lasts) = (self.node(role), self.span(&[80]));
-        let keys = if kind == PARTITION {
-            json!({ "groups": [[node]] })
-        } else {
-            json!({ "target": node })
-        };
+        let (keys, lasts) = (self.absence(kind, role), self.span(&[80]));
         self.add(kind, [Duration::ZERO, lasts], keys);
         self.need = Need::Writes(lasts);
 
         // The load has ended by then, so the disk events are its own. Those of its boot come first.
-        let mut next = Episode::new(self.stage, self.start + lasts, self.dice);
-        let (event, reach) = next.dice.pick(&[
+        let steps = [
             (Event::RareWrite, 4),
             (Event::Prepared, 8),
             (Event::Prepared, 8),
             (Event::Marked, 20),
-        ]);
-        let mut nth = 0;
-        for _ in 0..BLOWS_OF_A_CATCH_UP {
+        ];
+        self.hit_work(self.start + lasts, &steps);
+        self.length = self.length + part(self.stage.timeout, 4);
+    }
+
+    /// Several blows from a time on. They wait for one of these kinds of event, each for up to so many after the one before.
+    fn hit_work(&mut self, begins: Duration, steps: &[(Event, u64)]) {
+        let mut next = Episode::new(self.stage, begins, self.dice);
+        let ((event, reach), mut nth) = (next.dice.pick(steps), 0);
+        for _ in 0..BLOWS_OF_A_TASK {
             nth += 1 + next.dice.below(reach);
             next.cue = Cue::Event(event, nth);
             next.blow(None, 0, Duration::ZERO);
         }
         self.faults.append(&mut next.faults);
-        self.length = self.length + part(self.stage.timeout, 4);
+    }
+
+    /// A node misses some writes, and the others restart before it returns. It keeps all that it has in memory, and they
+    /// have to help it from their disks.
+    fn miss_a_restart(&mut self, kind: &str) {
+        let role = self.other_role();
+        let (writes, down) = (rounded(self.span(&[50])), rounded(self.span(&[5])));
+        let others = Vec::from_iter((1..self.stage.nodes).map(|it| self.node(role + it)));
+        let keys = self.absence(kind, role);
+        self.add(kind, [Duration::ZERO, writes + down], keys);
+        self.add(KILL, [writes, down], json!({ "target": others }));
+
+        // They need an election first.
+        self.length = self.length + self.stage.timeout;
+        self.need = Need::WritesThenReads(writes);
+    }
+
+    /// The keys of a fault that takes one node away from the others.
+    fn absence(&self, kind: &str, role: u32) -> Json {
+        let node = self.node(role);
+        if kind == PARTITION { json!({ "groups": [[node]] }) } else { json!({ "target": node }) }
     }
 
     /// The operator runs a command after some writes, and a fault may hit its work. Without an aim, each command runs once.
@@ -531,12 +560,13 @@ impl<'a> Episode<'a> {
 
         // The load has ended by then, so the disk events are those of the command.
         if is_aimed && self.stage.disk_events > 0 && !self.dice.one_in(4) {
-            let mut next = Episode::new(self.stage, begins, self.dice);
-            let (event, reach) =
-                next.dice.pick(&[(Event::RareWrite, 4), (Event::Prepared, 8), (Event::Marked, 30)]);
-            next.cue = Cue::Event(event, 1 + next.dice.below(reach));
-            next.blow(None, 0, Duration::ZERO);
-            self.faults.append(&mut next.faults);
+            let steps = [
+                (Event::RareWrite, 4),
+                (Event::Prepared, 8),
+                (Event::Prepared, 30),
+                (Event::Marked, 30),
+            ];
+            self.hit_work(begins, &steps);
         }
     }
 

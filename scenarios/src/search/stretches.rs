@@ -27,6 +27,8 @@ pub(super) enum Need {
     Reads,
     /// Logs have to grow within this time.
     Writes(Duration),
+    /// The same, and each client reads once at the end.
+    WritesThenReads(Duration),
     /// Requests have to meet at one host, once.
     Burst,
 }
@@ -72,7 +74,7 @@ impl Clients {
                     Pattern::ReadBack,
                     Pattern::ReadBack,
                 ]),
-                Need::Writes(_) => Pattern::Writes,
+                Need::Writes(_) | Need::WritesThenReads(_) => Pattern::Writes,
             };
             // In an idle gap all logs stay alike, so that any node can be elected.
             let gap = if dice.one_in(3) { part(span, 4) } else { Duration::ZERO };
@@ -81,6 +83,14 @@ impl Clients {
                 Need::Writes(within) => {
                     let count = dice.pick(&[count.div_ceil(3), count + size]);
                     self.stretch(pattern, [start, within], count, dice)
+                }
+                Need::WritesThenReads(within) => {
+                    let mut all = self.stretch(pattern, [start, within], count, dice);
+                    for client in 0..self.count {
+                        let seed = dice.below(1 << 20);
+                        all.push(operation(end, client, self.host_of(client), "read", seed));
+                    }
+                    all
                 }
                 Need::Burst => {
                     self.stretch(pattern, [start, span], size.min(self.count.into()), dice)
