@@ -21,6 +21,7 @@ mod orders;
 pub(crate) mod operator;
 mod patterns;
 pub(crate) mod signs;
+pub(crate) mod steps;
 mod prepare;
 mod upgrade;
 mod evidence;

@@ -343,8 +343,15 @@ impl Disk {
                 self.steps.add("resize", Path::new(""));
                 self.collect_stores(*inode, ALL_BYTES);
             }
-            Change::Create(path, _) => self.steps.add("create", path),
-            Change::Rename(path, _) => self.steps.add("rename", path),
+            Change::Create(path, _) => {
+                self.steps.add("create", path);
+                self.steps.fresh_names.push(format!("creates {}", path.display()));
+            }
+            Change::Rename(path, new) => {
+                self.steps.add("rename", path);
+                let verb = if new.is_some() { "renames" } else { "removes" };
+                self.steps.fresh_names.push(format!("{verb} {}", path.display()));
+            }
             _ => {}
         }
 

@@ -43,6 +43,8 @@ pub(crate) struct FileSteps {
     last: u64,
     /// Those that the run has not counted yet.
     pub(crate) fresh: Vec<u64>,
+    /// Those of them that change a name, in words.
+    pub(crate) fresh_names: Vec<String>,
 }
 
 impl FileSteps {

@@ -218,6 +218,12 @@ impl Hosted {
         for step in disk.steps.fresh.drain(..) {
             is_rare |= self.machine.system().run().file_steps.add(step);
         }
+        let system = self.machine.system();
+        for text in disk.steps.fresh_names.drain(..) {
+            if system.cluster.is_some() && system.is_node(ctx.me()) {
+                system.run().steps.add(&text);
+            }
+        }
         if is_rare {
             self.announce(ProtocolEvent::RareWrite, ctx);
         }

@@ -19,6 +19,7 @@ use sim_core::time::{Duration, Time};
 use crate::cluster::assertions::Assertions;
 use crate::cluster::history::History;
 use crate::cluster::operator::Operated;
+use crate::cluster::steps::Steps;
 use crate::cluster::{Cluster, Prepared, Variables};
 use crate::disk::{Disk, Rules};
 use crate::duties::Duty;
@@ -174,6 +175,7 @@ pub(crate) struct Run {
     pub(crate) operated: Operated,
     pub(crate) job: Ledger,
     pub(crate) assertions: Assertions,
+    pub(crate) steps: Steps,
     pub(crate) printed: Vec<(Time, Line)>,
     /// The bytes and the lines that its programs have written to their output.
     pub(crate) output: [usize; 2],

@@ -50,6 +50,18 @@ fn a_fault_comes_between_a_line_and_the_next_call() {
 }
 
 #[test]
+fn a_pass_names_the_steps_that_few_runs_have_had() {
+    // Only a fault in the first boot leaves one file without the other.
+    let script = "echo boot $$\nif [ -e begun ] && [ ! -e done ]; then echo repairs 17 with $TOKEN; : >log.$$; fi\n\
+                  : >begun; sync; : >done; sync\nexec sleep 9999\n";
+    let desk = desk_of("lines-rare", "MACHINESenv.TOKEN = 'swordfish-7'\n", script);
+    let test = "test cluster.toml search.runs=30 search.faults=['kill']";
+    let output = desk.says(test, 0, "rare steps: 2 of 5").out;
+    assert!(output.contains("  prints repairs # with ***\n"), "{output}");
+    assert!(output.contains("  creates log.#\n") && !output.contains("prints boot"), "{output}");
+}
+
+#[test]
 fn a_wait_for_a_line_needs_a_pattern_and_programs() {
     let fault = "[[fault]]\nkind = 'pause'\ntarget = 'source'\nfor = '1s'\non = 'line'\n";
     for (text, words) in [

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 
+use records::secrets::masked;
 use serde::Deserialize;
 use serde_json::Value as Json;
 use sim_core::checker::{Checker, Witness};
@@ -148,6 +149,9 @@ impl Assertions {
                 _ => (known.is_hit || !known.must_hit, "was never reached"),
             };
             let name = format!("assertion {message:?}");
+            if known.is_hit && is_reached {
+                evidence.steps.insert(format!("reaches the {}", masked(&name)), 1);
+            }
             evidence.goal(name.clone(), is_reached, format!("the {name} {missed}"));
         }
 

@@ -14,6 +14,7 @@ impl Hosted {
         let (Note::Record(value), Some(cluster)) = (note, &system.cluster) else { return };
         let Some(line) = value.get::<Line>().filter(|_| system.is_node(ctx.me())) else { return };
 
+        system.run().steps.add(&format!("prints {}", line.text));
         match cluster.signs.role(&line.text) {
             Some(Role::Leader(written)) => {
                 let highest = system.run().term;

@@ -4,6 +4,7 @@ use sim_core::fault::FaultKind;
 use sim_core::machine::Evidence;
 
 use super::SearchResult;
+use crate::base::diagnostic::{clean, clipped};
 use crate::search::MAIN_KINDS;
 pub use crate::search::undecided;
 
@@ -12,6 +13,11 @@ const UNLISTED: [&str; 4] = ["heal", "restart", "add", "remove"];
 
 /// A longer list of kinds keeps only the main ones.
 const MOST_NAMES: usize = 6;
+
+/// A step is rare if at most one in so many runs has it. A pass names so many of those, each in so many characters.
+const RUNS_OF_A_RARE_STEP: u64 = 4;
+const MOST_STEPS: usize = 8;
+const LONGEST_STEP: usize = 110;
 
 /// The kinds of fault, each with the runs in which it reached the code. Those that never did come second.
 fn kinds(found: &SearchResult) -> [Vec<(&'static str, u64)>; 2] {
@@ -69,6 +75,27 @@ pub fn details(found: &SearchResult, has_clients: bool) -> String {
     }
     if stalls > 0 {
         text += &format!("; stalls of threads: {stalls}");
+    }
+    text + &rare_steps(found)
+}
+
+/// The rarest steps of the machines. Those of a single message often differ only in their ends, so one stands for them.
+fn rare_steps(SearchResult { evidence, runs, .. }: &SearchResult) -> String {
+    let mut rare = Vec::from_iter(evidence.steps.iter().map(|(step, count)| (*count, step)));
+    rare.retain(|(count, _)| count * RUNS_OF_A_RARE_STEP <= *runs);
+    rare.sort_unstable();
+    if rare.is_empty() {
+        return String::new();
+    }
+
+    let (all, mut shown) = (evidence.steps.len(), Vec::new());
+    let mut text = format!("\nrare steps: {} of {all}; the rarest, with their runs:", rare.len());
+    for (count, step) in rare {
+        let step = clipped(&clean(step), LONGEST_STEP);
+        if shown.len() < MOST_STEPS && !shown.contains(&step) {
+            text += &format!("\n{count:>5}  {step}");
+            shown.push(step);
+        }
     }
     text
 }

@@ -2,6 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+/// Random names can make each line a step of its own, and a long search would then keep them all.
+const MOST_STEPS: usize = 20_000;
+
 /// That of one run, or the sum over several.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default)]
@@ -29,6 +32,8 @@ pub struct Evidence {
     pub stalls: u64,
     /// The names of the places at which that happened in one run.
     pub stalled: BTreeSet<String>,
+    /// The printed lines, changes of files and reached assertions, without their numbers, and the runs that have had each.
+    pub steps: BTreeMap<String, u64>,
     /// The digest of all that the machines of one run have sent and reported.
     pub contents: u64,
     /// Whether one run has gone on from a copy of an earlier boot. That depends on the threads, so no report has it.
@@ -101,6 +106,11 @@ impl Evidence {
         self.stalls += later.stalls;
         for (kind, runs) in later.injected {
             *self.injected.entry(kind).or_default() += runs;
+        }
+        for (step, runs) in later.steps {
+            if self.steps.len() < MOST_STEPS || self.steps.contains_key(&step) {
+                *self.steps.entry(step).or_default() += runs;
+            }
         }
 
         for doubt in later.doubts {
