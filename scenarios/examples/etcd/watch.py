@@ -40,7 +40,10 @@ class Watch:
             f"Sec-WebSocket-Key: {encoded('0' * 16)}\r\nSec-WebSocket-Version: 13\r\n\r\n".encode()
         )
         # etcd sends nothing after its header until it gets a request.
-        if b" 101 " not in self.socket.recv(4096):
+        header = b""
+        while not header.endswith(b"\r\n\r\n"):
+            header += self.read_some(4096)
+        if b" 101 " not in header:
             raise HTTPException("no WebSocket")
         self.send({"create_request": {"key": encoded("k"), "range_end": encoded("l"), "start_revision": first}})
         if not self.receive().get("created"):
@@ -51,12 +54,15 @@ class Watch:
         # One frame of text with less than 126 bytes, and a mask of zeros.
         self.socket.sendall(bytes([0x81, 0x80 | len(text), 0, 0, 0, 0]) + text)
 
+    def read_some(self, most: int) -> bytes:
+        if not (data := self.socket.recv(most)):
+            raise ConnectionError("the watch was closed")
+        return data
+
     def read(self, count: int) -> bytes:
         data = b""
         while len(data) < count:
-            if not (more := self.socket.recv(count - len(data))):
-                raise ConnectionError("the watch was closed")
-            data += more
+            data += self.read_some(count - len(data))
         return data
 
     def receive(self) -> Any:
