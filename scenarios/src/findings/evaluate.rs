@@ -6,7 +6,7 @@
 
 mod blind;
 mod enough;
-mod goals;
+pub(crate) mod goals;
 mod limits;
 mod objectives;
 #[cfg(feature = "command-line")]

@@ -19,7 +19,7 @@ use crate::base::status::Status;
 use crate::base::terminal::plural;
 use crate::findings::caveat::Caveat;
 use crate::findings::estimate::Estimate;
-use crate::findings::evaluate::Debt;
+use crate::findings::evaluate::{Debt, goals};
 use crate::findings::experience::Experience;
 use crate::findings::sweep::{Check, Conclusion, Failed, Findings, Unserved};
 use crate::findings::untested::Untested;
@@ -167,8 +167,12 @@ fn conclusion(findings: &Findings<'_>) -> (&'static str, Mark, String) {
                 && vacuous(findings) > 0 =>
         {
             let (idle, runs) = (vacuous(findings), findings.runs());
+            // A pattern that never matches is the likely cause.
+            let mut points = findings.plan.points.iter().zip(findings.aggregates);
+            let missed = points.find_map(|(point, aggregate)| goals::missed(point, aggregate));
+            let cause = missed.map(|words| format!("; {words}")).unwrap_or_default();
             undecided(format!(
-                "UNDECIDED: in {idle} of {runs} runs the faults had no effect, or nothing was asked"
+                "UNDECIDED: in {idle} of {runs} runs the faults had no effect, or nothing was asked{cause}"
             ))
         }
         Conclusion::Undecided => undecided(format!("UNDECIDED: {}", unmet())),

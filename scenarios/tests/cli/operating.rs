@@ -35,7 +35,11 @@ fn a_pattern_names_the_leader_for_faults_and_metrics() {
         assert!((1_990.0..2_050.0).contains(&failover), "{kind}: {failover}");
     }
     desk.says("trace cluster.toml leader=I.lead crash=leader at=6s for=1s", 0, "crash {db1}");
-    desk.says(&format!("cluster.toml leader=elected crash=leader {sweep}"), 20, "UNDECIDED");
+    desk.says(
+        &format!("cluster.toml leader=elected crash=leader {sweep}"),
+        20,
+        r#"no run satisfied leader "elected""#,
+    );
 }
 
 #[test]
@@ -105,6 +109,27 @@ fn a_command_that_never_succeeds_or_does_not_exist_is_no_pass() {
     desk.says("cluster.toml operate=db0 command=look seeds=1 --no-figures", 20, "look");
     desk.says("cluster.toml operate=db0 command=compact", 3, "are backup, look");
     desk.says("raft operate=n0 command=compact", 3, "raft has none");
+}
+
+#[test]
+fn a_command_that_never_begins_is_no_pass_unless_the_search_excludes_it() {
+    let desk = desk_of("operator-owed", OPERATOR, RECOVERY);
+    desk.says("test cluster.toml search.runs=2", 20, "`backup` never began");
+    let test = "test cluster.toml search.faults=[\"kill\"] search.runs=4";
+    desk.says(test, 0, "`backup` was not tested");
+}
+
+#[test]
+fn only_a_fault_that_waits_for_its_line_excuses_a_command() {
+    let text = "MACHINES[operator]\ncommands.slow = ['/bin/sh', '-c', ': >asked; sleep 5']\n\
+                [[fault]]\nkind = 'operate'\ntarget = 'db0'\ncommand = 'slow'\nat = '2s'\n\
+                [[fault]]\nkind = 'crash'\nhow = 'kill'\ntarget = 'db0'\nrestart_after = '1s'\n";
+    let script = "until [ -e asked ]; do sleep 1; done\nrm asked\necho works\nexec sleep 9999\n";
+    let (sweep, test) = ("cluster.toml seeds=1 --no-figures", "test cluster.toml search.runs=1");
+    let desk = desk_of("operator-cut", &format!("{text}on = 'line'\nmatches = 'works'\n"), script);
+    desk.says(sweep, 0, "PASS");
+    let desk = desk_of("operator-ended", &format!("{text}at = '4s'\n"), script);
+    desk.says(test, 20, "at first it was still running when its server ended");
 }
 
 #[test]

@@ -53,6 +53,7 @@ impl Cluster {
             );
         }
         self.add_goals(&run, &mut evidence);
+        self.add_commands_owed(&mut evidence);
         run.steps.add_to(&mut evidence);
         if let Some(job) = &self.job {
             evidence.injected.clear();

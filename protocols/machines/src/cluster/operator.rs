@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use sim_core::fault::{Fault, FaultSpec};
+use sim_core::fault::{Fault, FaultKind, FaultSpec};
 use sim_core::id::NodeId;
 use sim_core::machine::Evidence;
 
@@ -13,40 +13,84 @@ use super::keys::Group;
 use super::words::{Values, is_name};
 use crate::Program;
 
-/// What has become of the commands that one run has given, by their names.
+/// What has become of the commands that one run has given.
 #[derive(Default)]
-pub(crate) struct Operated(BTreeMap<String, Attempts>);
+pub(crate) struct Operated {
+    attempts: BTreeMap<String, Attempts>,
+    /// The names of those that have begun on each machine, and have not ended.
+    running: BTreeMap<NodeId, Vec<String>>,
+}
 
 #[derive(Default)]
 struct Attempts {
-    has_succeeded: bool,
+    has_worked: bool,
     first_failure: Option<String>,
 }
 
 impl Operated {
-    pub(crate) fn begin(&mut self, name: &str) {
-        self.0.entry(name.to_owned()).or_default();
+    pub(crate) fn begin(&mut self, name: &str, node: NodeId) {
+        self.attempts.entry(name.to_owned()).or_default();
+        self.running.entry(node).or_default().push(name.to_owned());
     }
 
-    pub(crate) fn end(&mut self, name: &str, result: Result<(), String>) {
-        let attempts = self.0.get_mut(name).expect("it has begun");
-        attempts.has_succeeded |= result.is_ok();
+    pub(crate) fn end(&mut self, name: &str, node: NodeId, result: Result<(), String>) {
+        let running = self.running.entry(node).or_default();
+        if let Some(place) = running.iter().position(|other| other == name) {
+            running.remove(place);
+        }
+        let attempts = self.attempts.get_mut(name).expect("it has begun");
+        attempts.has_worked |= result.is_ok();
         attempts.first_failure = attempts.first_failure.take().or(result.err());
     }
 
-    pub(super) fn add_goals(&self, evidence: &mut Evidence) {
-        for (name, Attempts { has_succeeded, first_failure }) in &self.0 {
-            let first = first_failure.as_deref().unwrap_or("did not end");
-            let first = records::secrets::masked(first);
-            let why = format!("the operator's `{name}` never succeeded; at first it {first}");
-            evidence.goal(format!("operator {name:?}"), *has_succeeded, why);
+    /// A machine has printed a line for which a written fault waits. That fault is meant to cut its commands short.
+    pub(crate) fn reach_awaited_line(&mut self, node: NodeId) {
+        for name in self.running.get(&node).into_iter().flatten() {
+            self.attempts.get_mut(name).expect("it has begun").has_worked = true;
         }
     }
+
+    /// The commands of a machine have ended with its server.
+    pub(crate) fn restart(&mut self, node: NodeId) {
+        for name in self.running.remove(&node).unwrap_or_default() {
+            self.end(&name, node, Err("was still running when its server ended".to_owned()));
+        }
+    }
+
+    pub(super) fn add_goals(&self, evidence: &mut Evidence) {
+        for (name, Attempts { has_worked, first_failure }) in &self.attempts {
+            let first = records::secrets::masked(first_failure.as_deref().unwrap_or("did not end"));
+            let why = format!("the operator's `{name}` never succeeded; at first it {first}");
+            evidence.goal(goal_of(name), *has_worked, why);
+        }
+    }
+}
+
+fn goal_of(command: &str) -> String {
+    format!("operator {command:?}")
 }
 
 impl Cluster {
     pub(super) fn names_of_commands(&self) -> Vec<String> {
         self.keys.operator.iter().flat_map(|it| it.commands.keys().cloned()).collect()
+    }
+
+    /// A search owes each command, also one that none of its runs has begun.
+    pub(super) fn add_commands_owed(&self, evidence: &mut Evidence) {
+        let kinds = self.keys.search.as_ref().and_then(|search| search.faults.as_ref());
+        let is_drawn = kinds.is_none_or(|all| all.iter().any(|it| it == FaultKind::Operate.name()));
+        for name in self.names_of_commands() {
+            if is_drawn || self.orders.values().any(|written| *written == name) {
+                let why = format!(
+                    "the operator's `{name}` never began; make more runs, or leave its machine up for longer"
+                );
+                evidence.owe(goal_of(&name), why);
+            } else {
+                evidence.notes.insert(format!(
+                    "The operator's `{name}` was not tested. To have the search run it, add \"operate\" to `search.faults`."
+                ));
+            }
+        }
     }
 
     /// Those for one machine.

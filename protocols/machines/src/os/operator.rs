@@ -53,7 +53,7 @@ impl Thread {
         let (console, last) = &mut *lock(&self.program().operator);
         for line in console.write(0, bytes) {
             *last = line.chars().take(QUOTED).collect();
-            tell(|| Act::Prints(line));
+            tell(|| Act::Prints(format!("(operator) {line}")));
         }
     }
 
@@ -67,6 +67,7 @@ impl Thread {
             _ if last.is_empty() => Err(in_words(ending)),
             _ => Err(format!("{}: {last}", in_words(ending))),
         };
-        self.machine().system().run().operated.end(&name, result);
+        let node = self.machine().lock().id;
+        self.machine().system().run().operated.end(&name, node, result);
     }
 }

@@ -67,7 +67,7 @@ impl Hosted {
         let system = System::current();
         let cluster = system.cluster.as_ref().expect("only a file has an operator");
         let (name, program) = cluster.order(fault, ctx.me());
-        system.run().operated.begin(name);
+        system.run().operated.begin(name, ctx.me());
 
         match RUNTIMES.with_borrow_mut(|all| Some(all.get_mut(&ctx.me())?.operate(name, program))) {
             Some(Ok(())) => {
@@ -80,7 +80,7 @@ impl Hosted {
             }
             None => {
                 ctx.log(format!("does not run, so the operator leaves out `{name}`"));
-                system.run().operated.end(name, Err("found its machine down".to_owned()));
+                system.run().operated.end(name, ctx.me(), Err("found its machine down".to_owned()));
             }
         }
     }

@@ -37,6 +37,7 @@ impl Hosted {
         }
 
         let system = System::current();
+        system.run().operated.restart(ctx.me());
         if system.run().done_once.contains(ctx.me()) {
             return;
         }

@@ -30,6 +30,7 @@ impl Hosted {
             None => {}
         }
         for fault in cluster.signs.faults(&line.text) {
+            system.run().operated.reach_awaited_line(ctx.me());
             ctx.announce(ProtocolEvent::Line { fault });
         }
     }

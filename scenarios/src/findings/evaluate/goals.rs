@@ -19,11 +19,15 @@ pub(super) fn corrected(
     point: &Point,
     aggregate: &Aggregate,
 ) -> ClaimResult {
-    if !claim.is_of_pass() || found.answer != Answer::Holds || point.simulation.programs().is_none()
-    {
-        return found;
+    match missed(point, aggregate).filter(|_| claim.is_of_pass() && found.answer == Answer::Holds) {
+        Some(words) => ClaimResult::new(Answer::Open, format!("{words}; `test` draws more faults")),
+        None => found,
     }
+}
 
+/// Names the goals that no run has reached, if there are any.
+pub(crate) fn missed(point: &Point, aggregate: &Aggregate) -> Option<String> {
+    point.simulation.programs()?;
     let mut missed = Vec::new();
     for (name, reached) in &aggregate.marks {
         if reached.runs == 0 && point.entry.marks.iter().all(|mark| mark.name != *name) {
@@ -35,9 +39,5 @@ pub(super) fn corrected(
         missed.push(format!("and {more} more"));
     }
 
-    if missed.is_empty() {
-        return found;
-    }
-    let names = missed.join(", ");
-    ClaimResult::new(Answer::Open, format!("no run satisfied {names}; `test` draws more faults"))
+    (!missed.is_empty()).then(|| format!("no run satisfied {}", missed.join(", ")))
 }

@@ -74,6 +74,8 @@ pub struct Goal {
     pub is_reached: bool,
     /// What is said if none has.
     pub if_missed: String,
+    /// Whether one has tried to. Only such a run knows why it has failed.
+    is_tried: bool,
 }
 
 impl Evidence {
@@ -89,7 +91,19 @@ impl Evidence {
 
     /// Notes whether one run has reached a goal.
     pub fn goal(&mut self, name: String, is_reached: bool, if_missed: String) {
-        self.goals.entry(name).or_insert(Goal { is_reached, if_missed }).is_reached |= is_reached;
+        self.add_goal(name, Goal { is_reached, if_missed, is_tried: true });
+    }
+
+    /// Notes a goal that one run may not have tried to reach.
+    pub fn owe(&mut self, name: String, if_missed: String) {
+        self.add_goal(name, Goal { is_reached: false, if_missed, is_tried: false });
+    }
+
+    fn add_goal(&mut self, name: String, later: Goal) {
+        match self.goals.get_mut(&name) {
+            Some(known) if known.is_tried => known.is_reached |= later.is_reached,
+            _ => _ = self.goals.insert(name, later),
+        }
     }
 
     /// Adds that of later runs.
@@ -119,8 +133,8 @@ impl Evidence {
                 None => self.doubts.push(doubt),
             }
         }
-        for (name, Goal { is_reached, if_missed }) in later.goals {
-            self.goal(name, is_reached, if_missed);
+        for (name, goal) in later.goals {
+            self.add_goal(name, goal);
         }
         self.notes.extend(later.notes);
         self.real_files.extend(later.real_files);
