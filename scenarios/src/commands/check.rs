@@ -48,7 +48,9 @@ pub(crate) fn check(
     let are_transactions = args.isolation.is_some() || all.iter().any(Exchange::is_transaction);
     let (mut found, model) = if are_transactions {
         (isolation(&all, args.isolation.as_deref(), args.states).map_err(wrong)?, None)
-    } else if named.is_none() && all.iter().any(Exchange::is_of_subscriber) {
+    } else if named
+        .map_or_else(|| all.iter().any(Exchange::is_of_subscriber), |it| it == Object::Stream)
+    {
         (delivery(&all).map_err(wrong)?, None)
     } else {
         let layout = named.and_then(Object::model).unwrap_or(Model::Register);
@@ -124,7 +126,7 @@ fn object(
 ) -> Result<Option<Object>, Error> {
     let refuse = |message: String| {
         let next = format!(
-            "synod check {} --model register|kv|queue|set|log|counter|lock",
+            "synod check {} --model register|kv|queue|set|log|counter|lock|stream",
             super::quoted(shown)
         );
         Error::usage(message, next)

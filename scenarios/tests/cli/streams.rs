@@ -46,6 +46,7 @@ fn a_recorded_stream_is_valid_only_with_an_event_and_in_its_form() {
         }
         desk.put("stream.edn", text);
         desk.says("check stream.edn", code, words);
+        desk.says("check stream.edn --model stream", code, words);
     }
 }
 

@@ -22,6 +22,8 @@ pub(crate) enum Object {
     Counter,
     /// A mutex that is acquired and released in turn.
     Lock,
+    /// Changes with positions, which subscribers get in order.
+    Stream,
 }
 
 /// The objects that are a [`Model`], which was released without the counter.
@@ -93,6 +95,8 @@ impl Object {
             Self::Log => &[Verb::Read, Verb::Append, Verb::Add],
             Self::Counter => &[Verb::Read, Verb::Add],
             Self::Lock => &[Verb::Swap],
+            // Its operations are no calls of an object, and have a checker of their own.
+            Self::Stream => &[],
         }
     }
 
