@@ -85,6 +85,8 @@ pub(crate) enum Fact {
         failed_kinds: Option<[f64; 2]>,
         /// Whether reads may have been answered meanwhile.
         is_of_writes: bool,
+        /// Whether a request may wait for its client, as for a program that makes one at a time. It then counts as failed too.
+        has_queues: bool,
         /// The clients that were out for much longer, where that is worst.
         apart: Option<(Apart, usize)>,
         /// The milliseconds between two requests, if a whole outage may lie between them.
@@ -332,6 +334,7 @@ impl Experience {
                             .failed_kinds
                             .filter(|_| all.len() == 1),
                         is_of_writes,
+                        has_queues: runs.points.iter().all(|it| it.simulation.programs().is_some()),
                         apart,
                         long_pause: runs.points.iter().find_map(|it| Watch::of(it).long_pause()),
                     });

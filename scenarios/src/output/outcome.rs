@@ -157,8 +157,11 @@ pub(crate) fn sentence(fact: &Fact, labels: &Labels<'_>) -> String {
             let who = capitalised(&of_apart(apart, is_of_writes));
             format!("{who}{}; the others had no outage", labels.at(point))
         }
-        Fact::Outage { outage, failed, failed_kinds, is_of_writes, ref apart, .. } => {
+        Fact::Outage {
+            outage, failed, failed_kinds, is_of_writes, has_queues, ref apart, ..
+        } => {
             let mut words = match failed_share(failed, failed_kinds) {
+                Some(share) if has_queues => format!("{share} failed or had to wait"),
                 Some(share) => format!("{share} failed"),
                 None => format!("No {}", if is_of_writes { "writes" } else { "answers" }),
             };
