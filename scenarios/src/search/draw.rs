@@ -292,7 +292,12 @@ impl Search<'_> {
             (self.known(&case.point, &outcome).map(str::to_owned), outcome, events, milestones)
         };
         // A violation is worth more than the limit on the time, so a run that had one is made again, to its end.
-        let again = || (has_failed.get() && !self.watch.is_interrupted()).then(run);
+        let again = || {
+            (has_failed.get() && !self.watch.is_interrupted()).then(|| {
+                self.watch.set_state("the time is up, but a run fails and is finished".to_owned());
+                run()
+            })
+        };
         match self.watched(run).or_else(again) {
             Some((known, outcome, events, milestones)) => {
                 Ok(Run { case, outcome, events, known, milestones })
