@@ -100,13 +100,23 @@ class Watch:
 
 class Client:
     watch: Watch | None = None
+    # The revision of its last write, if that has succeeded. To etcd, 0 is the current one.
+    written = 0
+
+    def write(self, host: str, key: str, value: int) -> int:
+        put = {"key": key, "value": encoded(value)}
+        if os.environ["OLD_READS"] != "true":
+            return int(post(host, "kv/put", put)["header"]["revision"])
+        steps = [{"request_range": {"key": key, "revision": self.written}}, {"request_put": put}]
+        self.written = 0
+        self.written = int(post(host, "kv/txn", {"success": steps})["header"]["revision"])
+        return self.written
 
     def perform(self, operation: dict[str, Any]) -> Any:
         host, key = operation["host"], encoded(operation.get("key"))
         match operation["f"]:
             case "write":
-                answer = post(host, "kv/put", {"key": key, "value": encoded(operation["value"])})
-                return int(answer["header"]["revision"])
+                return self.write(host, key, operation["value"])
             case "delete":
                 answer = post(host, "kv/deleterange", {"key": key})
                 return int(answer["header"]["revision"]) if "deleted" in answer else None
