@@ -19,6 +19,7 @@ use sim_core::time::{Duration, Time};
 use crate::cluster::assertions::Assertions;
 use crate::cluster::history::History;
 use crate::cluster::operator::Operated;
+use crate::cluster::signs::Claims;
 use crate::cluster::steps::Steps;
 use crate::cluster::{Cluster, Prepared, Variables};
 use crate::disk::{Disk, Rules};
@@ -165,6 +166,7 @@ pub(crate) struct Run {
     pub(crate) has_killed_a_process: bool,
     /// The highest term that has had a leader.
     pub(crate) term: u64,
+    pub(crate) claims: Claims,
     /// The machines whose command runs once, and has succeeded.
     pub(crate) done_once: NodeSet,
     /// Of all that was sent and printed.

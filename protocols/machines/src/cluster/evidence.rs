@@ -82,7 +82,7 @@ impl Cluster {
             );
         }
         run.operated.add_goals(evidence);
-        self.signs.add_goals(run, self.hosts.len(), evidence);
+        self.signs.add_goals(run, &self.hosts, evidence);
         if let Some(names) = self.places_of_stalls().filter(|names| !names.is_empty()) {
             let why = format!(
                 "no thread stalled at {}; name functions of an executable that has several threads",

@@ -17,6 +17,7 @@ impl Hosted {
         system.run().steps.add(&format!("prints {}", line.text));
         match cluster.signs.role(&line.text) {
             Some(Role::Leader(written)) => {
+                system.run().claims.add(ctx.me(), written, ctx.elapsed(), system.timescale());
                 let highest = system.run().term;
                 // A leader may say so again and again.
                 let own = self.leads.filter(|term| *term == highest);
