@@ -9,7 +9,7 @@ use sim_core::time::Duration;
 
 use super::dice::{Dice, part, time};
 use crate::load::form;
-use crate::search::policy::{Policy, RESET, STOP};
+use crate::search::policy::{KILL, Policy, RESET, STOP};
 
 /// What a schedule is drawn for.
 pub(super) struct Stage<'a> {
@@ -431,7 +431,11 @@ impl Stage<'_> {
         if dice.one_in(4) {
             fault["after_sends"] = json!(dice.pick(&[1, 2, 3]));
         } else if self.hands_over && dice.one_in(4) {
-            fault["how"] = json!(dice.pick(&["kill", "stop"]));
+            // A test names these as kinds of their own.
+            let how = dice.pick(&[KILL, STOP]);
+            if !self.policy.exits.contains(&how) || self.draws(how) {
+                fault["how"] = json!(how);
+            }
         }
         fault
     }

@@ -43,6 +43,29 @@ fn a_pattern_names_the_leader_for_faults_and_metrics() {
 }
 
 #[test]
+fn a_pattern_that_followers_match_too_is_no_pass() {
+    let desk = desk_of("lines-rivals", "MACHINES", "echo db0 leads term 3\nexec sleep 9999\n");
+    for pattern in [r"leads.term.(\d+)", "leads"] {
+        let sweep =
+            format!("cluster.toml leader={pattern} crash=leader for=1s seeds=1 --no-figures");
+        desk.says(&sweep, 20, "no run satisfied leader");
+    }
+    desk.says("test cluster.toml leader=leads search.runs=4", 20, "both printed a line");
+}
+
+#[test]
+fn the_search_ends_a_process_only_in_the_ways_that_the_test_names() {
+    let script = "trap 'echo was stopped; exit' TERM\nsleep 9999 &\nwait\n";
+    let desk = desk_of(
+        "lines-named",
+        "never = ['was stopped']\nMACHINES",
+        &format!("echo boots\n{script}"),
+    );
+    let said = desk.says("test cluster.toml search.faults=['crash'] search.runs=40", 0, "PASS");
+    assert!(said.out.contains("; in no run: kill,"), "{}", said.out);
+}
+
+#[test]
 fn a_fault_comes_between_a_line_and_the_next_call() {
     let fault = "[[fault]]\nkind = 'crash'\nhow = 'kill'\non = 'line'\nmatches = 'begins on 1'\ntarget = 'source'\nrestart_after = '1s'\n";
     let script = "[ -e begun ] && [ ! -e done ] && echo torn on $1\nsleep 2\n: >begun\necho begins on $1\n: >done\nexec sleep 9999\n";
