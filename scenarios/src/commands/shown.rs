@@ -96,6 +96,12 @@ impl Shown<'_> {
         let view = whole.as_ref().map(|trace| selection(trace, args)).transpose()?;
         let (out, stamp, steps) = (args.out.as_deref(), self.stamp(), (args, view.as_ref()));
         match (args.export, whole.as_ref().zip(view.as_ref())) {
+            (Some(Export::Edn | Export::Elle | Export::History), _)
+                if self.point.simulation.programs().is_some() =>
+            {
+                let message = "a trace of real programs has no history, but the folder of each failure has history.jsonl";
+                return Err(Error::usage(message, "--export ndjson, which has each operation too"));
+            }
             (Some(export), Some((trace, view))) if !is_streamed => {
                 write(&exported(view, export, trace, &stamp, &self.point.names())?, out, terminal)?;
                 let mut properties = self.run.outcome.properties.iter();

@@ -20,7 +20,10 @@ pub(super) fn corrected(
     aggregate: &Aggregate,
 ) -> ClaimResult {
     match missed(point, aggregate).filter(|_| claim.is_of_pass() && found.answer == Answer::Holds) {
-        Some(words) => ClaimResult::new(Answer::Open, format!("{words}; `test` draws more faults")),
+        Some(words) => ClaimResult::new(
+            Answer::Open,
+            format!("{words}; `test` says why, and draws more faults"),
+        ),
         None => found,
     }
 }

@@ -79,23 +79,21 @@ pub fn details(found: &SearchResult, has_clients: bool) -> String {
     text + &rare_steps(found)
 }
 
-/// The rarest steps of the machines. Those of a single message often differ only in their ends, so one stands for them.
+/// The rarest steps of the machines.
 fn rare_steps(SearchResult { evidence, runs, .. }: &SearchResult) -> String {
     let mut rare = Vec::from_iter(evidence.steps.iter().map(|(step, count)| (*count, step)));
     rare.retain(|(count, _)| count * RUNS_OF_A_RARE_STEP <= *runs);
     rare.sort_unstable();
-    if rare.is_empty() {
-        return String::new();
-    }
-
-    let (all, mut shown) = (evidence.steps.len(), Vec::new());
+    let Some(&(most, _)) = rare.get(MOST_STEPS - 1).or(rare.last()) else { return String::new() };
+    let all = evidence.steps.len();
     let mut text = format!("\nrare steps: {} of {all}; the rarest, with their runs:", rare.len());
-    for (count, step) in rare {
-        let step = clipped(&clean(step), LONGEST_STEP);
-        if shown.len() < MOST_STEPS && !shown.contains(&step) {
-            text += &format!("\n{count:>5}  {step}");
-            shown.push(step);
-        }
+
+    // Neighbours in this order are much alike, so a tie is sampled evenly.
+    rare.retain(|(count, _)| *count <= most);
+    let shown = MOST_STEPS.min(rare.len());
+    for place in 0..shown {
+        let (count, step) = rare[place * rare.len() / shown];
+        text += &format!("\n{count:>5}  {}", clipped(&clean(step), LONGEST_STEP));
     }
     text
 }
