@@ -205,7 +205,15 @@ pub(super) fn is_stated(calls: &[Call], linux: &str, node: &str) -> bool {
     let is_invalid = |answer: &str| answer.starts_with("Invalid argument");
     let has = |is_meant: fn(&Call) -> bool| calls.iter().any(is_meant);
     let writable = |answer: &str| answer.matches(", 4)").count();
+    // Only older kernels reset the peer of a socket that is closed with one empty message unread.
+    let has_empty_message = has(|it| matches!(it, Call::Pair(_, _, SOCK_SEQPACKET)))
+        && has(|it| matches!(it, Call::Write(_, 0)));
+    let events = |answer: &str| i16::from_str_radix(answer.strip_prefix("0x")?, 16).ok();
     match calls.last() {
+        Some(Call::Poll(_)) if has_empty_message => {
+            events(linux).is_some_and(|linux| events(node) == Some(linux | POLLERR))
+        }
+        _ if has_empty_message && node.starts_with("Connection reset") => true,
         // A socket of TCP that has listened or connected is used again.
         Some(Call::Bind { slot, .. }) => is_invalid(node) && has_had_peers(calls, *slot),
         Some(Call::Connect { .. }) => {
