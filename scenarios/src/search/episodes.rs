@@ -609,14 +609,21 @@ impl<'a> Episode<'a> {
 
         let restart = [lasts + self.span(&[2, 20]), self.span(&[5])];
         self.need = Need::Writes(restart[0]);
-        let how = if self.stage.draws(CRASH) && self.dice.one_in(2) { CRASH } else { KILL };
+        let hardest = if self.stage.draws(CRASH) { CRASH } else { KILL };
+        let mut how = if hardest == CRASH && self.dice.one_in(2) { CRASH } else { KILL };
+        // What a recovery has left in the files shows at the next one.
+        let has_second = self.dice.one_in(2);
+        // The page cache outlives a kill, and hides what a failed sync has dropped. So the last restart cuts the power.
+        let last = if kind == DISK_FAIL { hardest } else { how };
+        if !has_second {
+            how = last;
+        }
         self.force(how, restart, target.clone());
 
-        // What a recovery has left in the files shows at the next one.
-        if self.dice.one_in(2) {
+        if has_second {
             let again = restart[0] + restart[1] + self.span(&[20, 80]);
             self.need = Need::Writes(again);
-            self.force(how, [again, restart[1]], target);
+            self.force(last, [again, restart[1]], target);
         }
     }
 
