@@ -33,7 +33,10 @@ fn a_pattern_names_the_leader_for_faults_and_metrics() {
         desk.says(&format!("cluster.toml leader={pattern} {kind}=leader {sweep}"), 0, "PASS");
         let failover: f64 = metric(&desk, "failover_ms").parse().unwrap();
         assert!((1_990.0..2_050.0).contains(&failover), "{kind}: {failover}");
+        assert_eq!([metric(&desk, "leaders_count"), metric(&desk, "elections_count")], ["2", ""]);
     }
+    desk.says(&format!("cluster.toml kill=db0 {sweep}"), 0, "PASS");
+    assert_eq!(metric(&desk, "leaders_count"), "", "nothing shows who leads");
     desk.says("trace cluster.toml leader=I.lead crash=leader at=6s for=1s", 0, "crash {db1}");
     desk.says(
         &format!("cluster.toml leader=elected crash=leader {sweep}"),
@@ -163,4 +166,14 @@ fn a_secret_of_a_command_is_not_stored() {
     assert!(!desk.text("results/latest/scenario.resolved.toml").contains("hunter2"));
     let said = desk.says("trace cluster.toml operate=db0 command=look --all", 0, "only the words");
     assert!(!said.out.contains("hunter2"), "{}", said.out);
+}
+
+#[test]
+fn a_sweep_points_to_the_file_system_when_a_name_was_not_synced() {
+    let script = "[ -e mark ] && { [ -e d/a ] || echo lost; exec sleep 9999; }\n\
+                  mkdir d; sync; echo x >d/a; sync d/a; : >mark; sync mark .; exec sleep 9999\n";
+    let desk = desk_of("sweep-file-system", "never = ['lost']\nMACHINES", script);
+    let sweep = "cluster.toml crash=all at=3s for=1s seeds=8 --no-figures";
+    desk.says(sweep, 10, "add file_system=common");
+    desk.says(&format!("{sweep} file_system=common"), 0, "PASS");
 }

@@ -406,6 +406,12 @@ impl Machines {
                 gauge.into_iter().for_each(|it| it.measure = Measure::Value(value));
             }
         }
+        // A program shows only whether it leads, and only to a file that has the pattern.
+        outcome.metrics.elections_count = Measure::None;
+        if self.cluster.keys.leader.is_none() {
+            outcome.metrics.leaders_count = Measure::None;
+            outcome.metrics.highest_term_count = Measure::None;
+        }
         // The client of the kernel then only sets the length of the run.
         if self.cluster.clients.is_empty() {
             (outcome.metrics, outcome.latencies, outcome.requests) =
