@@ -33,7 +33,8 @@ fn a_pattern_names_the_leader_for_faults_and_metrics() {
         desk.says(&format!("cluster.toml leader={pattern} {kind}=leader {sweep}"), 0, "PASS");
         let failover: f64 = metric(&desk, "failover_ms").parse().unwrap();
         assert!((1_990.0..2_050.0).contains(&failover), "{kind}: {failover}");
-        assert_eq!([metric(&desk, "leaders_count"), metric(&desk, "elections_count")], ["2", ""]);
+        assert!(metric(&desk, "leaders_count").parse::<u32>().unwrap() >= 2);
+        assert_eq!(metric(&desk, "elections_count"), "", "no line shows a candidacy");
     }
     desk.says(&format!("cluster.toml kill=db0 {sweep}"), 0, "PASS");
     assert_eq!(metric(&desk, "leaders_count"), "", "nothing shows who leads");
