@@ -56,13 +56,14 @@ impl Disk {
         }
 
         // The disk may become full within this write. Linux then ends it with a page, but a short record could lie
-        // across the end of one at any of its bytes.
+        // across the end of one at any of its bytes. That does not hold for the first record of a file.
         if end < bytes.end
             && !std::mem::replace(&mut self.errors.full.has_struck, true)
             && self.random.below(4) > 0
         {
             let first = end / PAGE;
             end = match bytes.end.div_ceil(PAGE) - first {
+                1 if bytes.start == 0 => end,
                 1 => end + self.random.below(bytes.end - end),
                 pages => (first + 1 + self.random.below(pages - 1)) * PAGE,
             };

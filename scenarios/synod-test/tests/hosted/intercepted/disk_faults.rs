@@ -150,6 +150,21 @@ fn a_failed_sync_does_not_undo_an_earlier_synchronous_write() {
 }
 
 #[test]
+fn a_full_disk_takes_all_of_a_small_new_file_or_nothing() {
+    let work = |file: &File| {
+        file.set_len(0)?;
+        record(file.write_at(&[2; 34], 0).unwrap_or(0));
+        Ok(())
+    };
+    after(work)
+        .faults("disk-full=n0 at=500ms for=1s")
+        .always("whole", |seen: &[usize]| seen.iter().all(|it| [0, 34].contains(it)))
+        .sometimes("refused", |seen: &[usize]| seen.contains(&0))
+        .runs(8)
+        .run();
+}
+
+#[test]
 fn a_full_disk_takes_whole_pages_and_then_only_overwrites() {
     let work = |file: &File| {
         record(file.write_at(&[2; 9000], 0)?);
