@@ -569,7 +569,7 @@ fn the_file_of_etcd_passes_and_finds_the_stale_read() {
 
 #[test]
 #[ignore = "long: needs nats-server, Python and pip"]
-fn the_file_of_nats_passes_and_loses_messages_in_a_power_failure() {
+fn the_file_of_nats_runs_and_loses_messages_in_a_power_failure() {
     let desk = Desk::new("machines-nats");
     copy(&desk, "nats", &["cluster.toml", "client.py"]);
     let text = desk.text("cluster.toml");
