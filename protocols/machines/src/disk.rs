@@ -98,11 +98,35 @@ pub(crate) fn identity(path: &Path, inode: Inode) -> u64 {
 }
 
 /// The files of a disk on which all is durable.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Snapshot {
     image: Image,
     attributes: BTreeMap<u64, Attributes>,
     link_targets: BTreeMap<Inode, PathBuf>,
+}
+
+impl Snapshot {
+    /// A copy of another disk, or an empty one, with some files of this one and their folders.
+    pub(crate) fn add_files_to(&self, other: Option<&Self>, is_wanted: fn(&Path) -> bool) -> Self {
+        let mut sum = other.cloned().unwrap_or_default();
+        for (name, inode) in
+            self.image.all_names().filter(|(name, inode)| *inode != DIRECTORY && is_wanted(name))
+        {
+            // A real folder stays, so that its other files can be seen.
+            let folder = name
+                .parent()
+                .filter(|it| self.image.get(it).is_some() && sum.image.get(it).is_none());
+            if let Some(folder) = folder {
+                sum.image.apply(&Change::Adopt(folder.to_owned(), DIRECTORY, Arc::default()));
+            }
+
+            let contents = self.image.contents(inode);
+            sum.image.last_inode += 1;
+            let bytes = contents.read(0, contents.length() as usize).into();
+            sum.image.apply(&Change::Adopt(name.to_owned(), sum.image.last_inode, bytes));
+        }
+        sum
+    }
 }
 
 /// The changes of a file since it was last clean.

@@ -2,16 +2,24 @@
 //!
 //! The job is the first machine of its file. The provider of its models and the hosts of its tools are further nodes, which
 //! Synod plays itself. `server` gives them HTTP, `provider` and `tools` say what they reply, and `incidents` what goes wrong.
-//! `ledger` keeps count of a run, and checks it.
+//! `ledger` keeps count of a run, and `verdict` checks its end.
 
 pub(crate) mod keys;
 mod http;
+mod api;
+mod conversation;
 mod example;
 mod question;
+mod said;
 mod reply;
 mod script;
-pub(crate) mod incidents;
+mod models;
+mod lookups;
+mod incidents;
+pub(crate) mod search;
 pub(crate) mod ledger;
+pub(crate) mod verdict;
+mod arrival;
 mod provider;
 mod tools;
 pub(crate) mod server;
@@ -33,8 +41,14 @@ pub(crate) const JOB: NodeId = NodeId(0);
 pub(crate) const JOB_HOST: &str = "job";
 pub(crate) const PROVIDER: &str = "provider";
 
+/// The time until a job that was killed starts again.
+pub(crate) const RESTART: Duration = Duration::from_secs(1);
+
 /// The variables of the keys. The simulated provider needs none of the user's.
 const KEYS: [&str; 3] = ["OPENAI_API_KEY", "ANTHROPIC_API_KEY", "ANTHROPIC_AUTH_TOKEN"];
+
+/// The variable that keeps Python from saving what it compiles.
+pub(crate) const NO_BYTECODE: &str = "PYTHONDONTWRITEBYTECODE";
 
 /// What the environment of a job has, unless its `env` says otherwise.
 pub(crate) const ENVIRONMENT: [(&str, &str); 8] = [
@@ -47,7 +61,7 @@ pub(crate) const ENVIRONMENT: [(&str, &str); 8] = [
     // A kill would lose the lines in a buffer, and a story would show the others too late.
     ("PYTHONUNBUFFERED", "1"),
     // A write to the disk ends the part of the start that runs share.
-    ("PYTHONDONTWRITEBYTECODE", "1"),
+    (NO_BYTECODE, "1"),
 ];
 
 const LONGEST_DEADLINE: Duration = Duration::from_secs(24 * 3_600);
@@ -100,7 +114,7 @@ impl Job {
             provider: NodeId(machines.len() as u32),
             services: vec![PROVIDER.to_owned()],
             agents: written.agents.to_vec(),
-            providers: provider::settings(written, mistakes),
+            providers: models::settings(written, mistakes),
             script: Script::new(written.answers, written.agents, mistakes),
             endpoints: Vec::new(),
             incidents: BTreeMap::new(),
@@ -145,7 +159,7 @@ impl Job {
             refuse(&format!("env.{name}"), "remove this: the simulated provider needs no key");
         }
 
-        let has_prices = !self.agents.is_empty() && self.agents.iter().all(|it| it.price.is_some());
+        let has_prices = !self.agents.is_empty() && self.agents.iter().all(Agent::has_price);
         match self.keys.most_cost {
             Some(cost) if cost.is_nan() || cost < 0.0 => {
                 refuse("most_cost", "it must be at least 0");
@@ -176,8 +190,12 @@ impl Job {
     }
 }
 
-/// How many requests each host has got.
-pub(crate) type Requests = BTreeMap<String, u32>;
+/// The first seed whose run goes on from the same snapshot as that of this seed.
+///
+/// A snapshot fixes the random numbers of its start. So each hundred seeds take turns among five, and a larger sample has more.
+pub(crate) const fn first_with_same_start(seed: u64) -> u64 {
+    seed / 100 * 100 + seed % 5
+}
 
 /// The beginning of a text, on one line and in quotes.
 fn quote(text: &str) -> String {

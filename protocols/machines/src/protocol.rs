@@ -31,6 +31,8 @@ use crate::config::Config;
 use crate::disk::{Guarantee, Receipt, Rules, WRITE_BACK_INTERVAL};
 use crate::duties::RECOVERY;
 use crate::invariant::NO_PANIC;
+use crate::job::JOB;
+use crate::job::ledger::EFFECTS;
 use crate::machine::{Machine, Output, Packet};
 use crate::moments::Sends;
 use crate::operations::Operations;
@@ -236,8 +238,11 @@ impl Hosted {
     /// does not shift the numbers of the others.
     fn announce(&self, event: ProtocolEvent, ctx: &mut Context<'_, Self>) {
         let mut run = self.machine.system().run();
-        run.has_started_up |= !is_in_start_up(ctx);
+        // A job has no start-up of its own.
+        run.has_started_up |= !is_in_start_up(ctx) || System::has_job() && ctx.me() == JOB;
         if run.has_started_up {
+            run.job.targets.disk_events += u32::from(event == DISK.reached());
+            run.job.targets.effects += u32::from(event == ACKNOWLEDGED);
             run.counts.broadcasts += u64::from(event == ProtocolEvent::Broadcast);
             ctx.announce(event);
         } else if event == DISK.reached() && self.machine.system().is_node(ctx.me()) {
@@ -291,7 +296,9 @@ impl Hosted {
             system.run().printed.push((ctx.elapsed(), line.clone()));
         }
 
-        let is_acknowledgement = system.judges_of_writes().any(|judge| judge(&note));
+        // A tool has this checked at each of its effects.
+        let is_effect = matches!(note, Note::Judged(EFFECTS, _));
+        let is_acknowledgement = is_effect || system.judges_of_writes().any(|judge| judge(&note));
         ctx.indicate(note);
         if is_acknowledgement {
             self.announce(ACKNOWLEDGED, ctx);

@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use sim_core::digest::Digest;
 use sim_core::id::{NodeId, NodeSet};
@@ -28,6 +28,7 @@ use crate::evidence::Counts;
 use crate::invariant::{Invariant, Predicate};
 use crate::job::Job;
 use crate::job::ledger::Ledger;
+use crate::job::verdict::Rehearsal;
 use crate::members::Members;
 use crate::moments::StepCounts;
 use crate::problem::Op;
@@ -109,6 +110,8 @@ pub struct System {
     /// The file that it follows, unless it is a test in Rust.
     pub(crate) cluster: Option<Arc<Cluster>>,
     pub(crate) prepared: BTreeMap<NodeId, Arc<Prepared>>,
+    /// What its job does if nothing goes wrong.
+    pub(crate) rehearsal: OnceLock<Rehearsal>,
     pub(crate) end_of_load: Duration,
     /// Whether the kernel hears which answers are those of reads, and so end no outage of writes.
     pub(crate) tells_of_reads: bool,

@@ -6,11 +6,11 @@ import time
 import openai
 
 IS_FIXED = sys.argv[1:] == ["fixed"]
-client = openai.OpenAI(timeout=30, max_retries=0 if IS_FIXED else 2)
+client = openai.OpenAI(timeout=30, max_retries=3)
 
 
 def summarise(text: str) -> str:
-    for attempt in range(4):
+    for attempt in range(1 if IS_FIXED else 4):
         try:
             reply = client.chat.completions.create(model="small", messages=[{"role": "user", "content": text}])
             return reply.choices[0].message.content or ""

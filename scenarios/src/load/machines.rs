@@ -220,10 +220,25 @@ pub(crate) fn faults_of_job(point: &super::point::Point) -> Vec<String> {
     all
 }
 
-/// That the models of a job have the usual time, if some have.
-pub(super) fn assumed(root: &Settings) -> Option<Assumed> {
-    let agents = root.at("protocol.job").map(|_| items_at(root, "protocol.agent"))?;
-    let is_open = agents.is_empty() || agents.iter().any(|agent| agent.get("thinking").is_none());
-    let (path, words) = ("thinking".to_owned(), "a model call takes 2–10 s".to_owned());
-    is_open.then_some(Assumed { path, words, reason: DEFAULT })
+/// That the models of a job have the usual time, if some have, and that its runs share their starts.
+pub(super) fn assumed(root: &Settings) -> Vec<Assumed> {
+    let Some(job) = root.at("protocol.job") else { return Vec::new() };
+    let agents = items_at(root, "protocol.agent");
+    let has_usual_time =
+        agents.is_empty() || agents.iter().any(|agent| agent.get("thinking").is_none());
+    let shared =
+        "100 runs have only 5 draws of the job's first random numbers (job.snapshot=false)";
+
+    let mut all = Vec::new();
+    for (path, words, applies) in [
+        ("thinking", "a model call takes 2–10 s", has_usual_time),
+        ("job.snapshot", shared, job.get("snapshot").is_none()),
+    ] {
+        all.extend(applies.then(|| Assumed {
+            path: path.to_owned(),
+            words: words.to_owned(),
+            reason: DEFAULT,
+        }));
+    }
+    all
 }

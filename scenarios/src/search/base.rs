@@ -7,6 +7,7 @@ use serde_json::{Value as Json, json};
 use sim_core::audit::AUDITS;
 use sim_core::fault::FaultKind;
 use sim_core::fault::FaultSpec;
+use sim_core::machine::JobFault;
 use sim_core::machine::Programs;
 use sim_core::protocol_event::ProtocolEventKind;
 use sim_core::simulation::Simulation;
@@ -21,7 +22,7 @@ use crate::base::key;
 use crate::load::draw::Draw;
 use crate::load::placement::{self, PLACEMENT};
 use crate::load::point::{self, Point};
-use crate::search::policy::Policy;
+use crate::search::policy::{KILL, Policy};
 
 /// The key of a protocol's schema that lists settings which only work together, or are not drawn alone.
 const FEATURES: &str = "x-features";
@@ -280,7 +281,7 @@ impl<'a> Base<'a> {
         };
         let (mut document, mut faults) =
             (self.document.clone(), self.point.simulation.setup().faults.clone());
-        faults.extend(programs.draw_incidents(number, self.only)?.into_iter().map(FaultSpec::from));
+        faults.extend(programs.draw_faults(number, self.only)?.into_iter().map(fault_of_job));
         document[key::FAULT.path] = json!(faults);
         Some(Drawn::without_settings(document, "drawn incidents"))
     }
@@ -402,6 +403,21 @@ impl<'a> Base<'a> {
             changes_members: self.changes_members,
             window: [Duration::ZERO; 2],
             timeout: self.timeout,
+        }
+    }
+}
+
+/// A job is the first node.
+fn fault_of_job(fault: JobFault) -> FaultSpec {
+    match fault {
+        JobFault::Incident(incident) => incident.into(),
+        JobFault::Crash { is_kill, after: (event, nth), down } => {
+            let kind = FaultKind::Crash.name();
+            let mut keys = json!({ "kind": kind, "target": "n0", "on": event, "nth": nth, "restart_after": down });
+            if is_kill {
+                keys["how"] = json!(KILL);
+            }
+            serde_json::from_value(keys).expect("these are the keys of a crash")
         }
     }
 }

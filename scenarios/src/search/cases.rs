@@ -14,7 +14,6 @@ use crate::load::point::{self, Point};
 use crate::load::scenario::Scenario;
 use crate::search::policy::Policy;
 use crate::search::shrink::{expected_at, judged};
-use sim_core::fault::IncidentKind;
 use sim_core::outcome::{Outcome, Verdict};
 
 /// The way of a case that repeats an earlier one with a further fault.
@@ -87,7 +86,7 @@ impl<'a> Swarm<'a> {
     /// Whether cases have faults of this kind.
     pub(crate) fn draws(&self, kind: &str) -> bool {
         self.bases.iter().any(|base| match base.job() {
-            Some(_) => IncidentKind::ALL.iter().any(|(_, name)| *name == kind),
+            Some(_) => Policy::names_of_job().any(|name| name == kind),
             None => base.stage(base.point.simulation.as_ref()).draws(kind),
         })
     }

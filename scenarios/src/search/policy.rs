@@ -1,6 +1,6 @@
 //! What a search may do to the code under test, and what it can see of it.
 
-use sim_core::fault::{Exit, Fault, FaultKind as Kind, FaultSpec, When};
+use sim_core::fault::{Exit, Fault, FaultKind as Kind, FaultSpec, IncidentKind, When};
 use sim_core::protocol_event::ProtocolEventKind as Event;
 use sim_core::simulation::Entry;
 use sim_core::target::Target;
@@ -87,6 +87,11 @@ impl Policy {
             .iter()
             .filter(|info| info.kind != Kind::Incident && !self.unsupported.contains(&info.kind));
         self.exits.iter().copied().chain(kinds.map(|info| info.name))
+    }
+
+    /// Those of a job: its incidents, and a power failure.
+    pub(crate) fn names_of_job() -> impl Iterator<Item = &'static str> {
+        IncidentKind::ALL.into_iter().map(|(_, name)| name).chain([Kind::Crash.name()])
     }
 
     /// Refuses a written fault that would not do what its words say.

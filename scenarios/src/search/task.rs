@@ -8,7 +8,6 @@ use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 use records::guard::guarded;
-use sim_core::fault::IncidentKind;
 use sim_core::machine::Evidence;
 use sim_core::outcome::{Outcome, Verdict};
 use sim_core::simulation::Entry;
@@ -342,7 +341,7 @@ impl<'a> Client<'a> {
         named.extend(point.simulation.setup().faults.iter().map(|spec| policy.name(&spec.fault)));
         let has_job = point.has_job();
         let mut faults = match has_job {
-            true => BTreeMap::from(IncidentKind::ALL.map(|(_, name)| (name, 0))),
+            true => BTreeMap::from_iter(Policy::names_of_job().map(|name| (name, 0))),
             false => BTreeMap::from_iter(policy.names().map(|name| (name, 0))),
         };
         faults.extend(tally.reached());

@@ -54,7 +54,7 @@ fn a_job_that_never_calls_the_provider_does_not_pass() {
     let desk = desk_of("forgotten", "swallows", "");
     desk.says("test job.toml --seeds 0..3", 20, "looked for pay.internal");
     desk.says("test job.toml --seeds 0..3 --set job.unreachable=[\"pay.internal\"]", 0, "PASS");
-    desk_of("embeds", "embeds", "").says("test job.toml", 70, "POST /v1/embeddings");
+    desk_of("moderates", "moderates", "").says("test job.toml", 70, "POST /v1/moderations");
     desk_of("floods", "floods", "").says("test job.toml", 70, "more than 8 MiB");
     desk_of("model", "good", "[[agent]]\nname = \"other\"").says(
         "test job.toml",
@@ -142,7 +142,7 @@ fn each_check_of_a_job_fails_a_bad_one() {
 
     let good = desk_of("good", "pays-with-key", &format!("most_calls = 8\n{TOOL}most_effects = 1"));
     let said = good.says("test job.toml --seeds 0..40", 0, "PASS");
-    assert!(said.out.contains("in no run: lie"), "{said:?}");
+    assert!(said.out.split_once("in no run:").is_some_and(|it| it.1.contains("lie")), "{said:?}");
 }
 
 #[test]
@@ -233,7 +233,20 @@ fn the_sdks_accept_every_reply_of_the_provider() {
         "sdks.toml",
         format!("[job]\ncommand = \"venv/bin/python sdks.py\"\n{script}{incidents}"),
     );
-    desk.says("test sdks.toml --seeds 0..2", 0, "PASS");
+    desk.says("test sdks.toml --seeds 0..2 search.faults=[]", 0, "PASS");
+
+    desk.put("shapes.py", include_str!("../nodes/shapes.py"));
+    for kind in ["preamble", "parallel-calls", "thinking", "refusal", "stream-error"] {
+        let incident = incident(kind, "");
+        let job =
+            format!("[job]\ncommand = 'venv/bin/python shapes.py {kind} {{{{api}}}}'\n{incident}");
+        desk.put("shapes.toml", format!("vars.api = 'chat'\n{job}"));
+        for api in
+            ["chat", "responses", "messages"].into_iter().skip(usize::from(kind == "thinking"))
+        {
+            desk.says(&format!("trace shapes.toml vars.api={api} --seed 0"), 0, "has the shape");
+        }
+    }
 }
 
 #[test]
@@ -269,6 +282,6 @@ fn the_tutorial_of_jobs_finds_and_fixes_nested_retries() {
     for told in block("```text\n").lines().flat_map(|it| it.split('…')).map(str::trim) {
         assert!(said.out.contains(told), "{told}: {}", said.out);
     }
-    desk.put("summary.py", program.replace("timeout=30", "timeout=30, max_retries=0"));
+    desk.put("summary.py", block("```python title=\"summary.py\"\n"));
     desk.says("test summary.toml", 0, "PASS");
 }

@@ -110,6 +110,7 @@ mod statuses;
 mod steps;
 mod stored;
 mod story;
+mod strict_provider;
 mod sweeps;
 mod use_cases;
 mod values;

@@ -77,7 +77,7 @@ JOBS: dict[str, Callable[[], object]] = {
     "pretends": pretend,
     "asks": lambda: print("got", [ask(text) for text in sys.argv[2:]]),
     "strays": lambda: retried(lambda: post("https://api.example.com/v1", {})),
-    "embeds": lambda: ask(path="/embeddings"),
+    "moderates": lambda: ask(path="/moderations"),
     "floods": lambda: ask("a" * (8 << 20)),
     "shows-key": lambda: print("got", os.environ["OPENAI_API_KEY"], ask()),
 }

@@ -1,15 +1,20 @@
 """Asks each API in each way. The SDKs check every reply against their own types."""
 
+import datetime
 import json
+import time
+import uuid
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Literal
 
 import anthropic
+import jsonschema
 import openai
 import pydantic
 
 TEXT = "Grüße from a simulated model"
-SCHEMA = {"type": "object", "properties": {"order": {"type": "integer"}}}
+SCHEMA: Any = {"type": "object", "properties": {"order": {"type": "integer"}}, "required": ["order"]}
+SCHEMA["additionalProperties"] = False
 ARGUMENTS = {"order": 7}
 HELLO: Any = [{"role": "user", "content": "hello"}]
 REFUND: Any = [{"role": "user", "content": "refund"}]
@@ -20,6 +25,21 @@ claude: Any = anthropic.Anthropic(max_retries=0, _strict_response_validation=Tru
 
 class Vote(pydantic.BaseModel):
     approves: bool
+
+
+class Case(pydantic.BaseModel):
+    """It has each kind of constraint that strict schemas allow."""
+
+    due: datetime.date
+    at: datetime.datetime
+    id: uuid.UUID
+    grade: str = pydantic.Field(pattern=r"^[B-D]\d{2}(-x)?$")
+    code: str = pydantic.Field(min_length=9, max_length=9)
+    share: float = pydantic.Field(gt=0.25, lt=0.5)
+    count: int = pydantic.Field(gt=7, multiple_of=5)
+    kind: Literal["a", "b"] | None
+    votes: list[Vote] = pydantic.Field(min_length=2)
+    parts: "list[Case]"
 
 
 def refused(call: Callable[[], object], kind: type[Any]) -> Any:
@@ -33,8 +53,13 @@ def refused(call: Callable[[], object], kind: type[Any]) -> Any:
 def errors() -> None:
     limited = refused(lambda: gpt.chat.completions.create(model="m", messages=HELLO), openai.RateLimitError)
     assert (limited.code, limited.response.headers["retry-after"]) == ("rate_limit_exceeded", "20")
+    time.sleep(20)
     refused(lambda: claude.messages.create(model="m", max_tokens=99, messages=HELLO), anthropic.OverloadedError)
     refused(lambda: gpt.chat.completions.create(model="m", messages=[]), openai.BadRequestError)
+
+    long = [{"role": "user", "content": "word " * 200_000}]
+    error = refused(lambda: gpt.chat.completions.create(model="m", messages=long), openai.BadRequestError)
+    assert error.code == "context_length_exceeded"
 
 
 def chat() -> None:
@@ -82,7 +107,38 @@ def messages() -> None:
     assert claude.messages.parse(messages=REFUND, output_format=Vote, **usual).parsed_output
 
 
+def settings() -> None:
+    assert len(gpt.chat.completions.create(model="m", messages=HELLO, n=3, temperature=2).choices) == 3
+    stopped = gpt.chat.completions.create(model="m", messages=HELLO, stop=" from")
+    assert stopped.choices[0].message.content == "Grüße"
+    stopped = claude.messages.create(model="m", max_tokens=99, messages=HELLO, stop_sequences=["from"])
+    assert (stopped.stop_reason, stopped.stop_sequence) == ("stop_sequence", "from")
+
+    tools = [{"type": "function", "function": {"name": "now"}}]
+    called = gpt.chat.completions.create(model="m", messages=HELLO, tools=tools, tool_choice="required")
+    assert called.choices[0].message.tool_calls[0].function.arguments == "{}"
+
+    text = gpt.chat.completions.parse(model="m", messages=HELLO, response_format=Case).choices[0].message.content
+    jsonschema.validate(json.loads(text), Case.model_json_schema(), format_checker=jsonschema.FormatChecker())
+
+    first = gpt.responses.create(model="m", input="hello")
+    second = gpt.responses.create(model="m", input="hello", previous_response_id=first.id)
+    assert second.usage.input_tokens > first.usage.total_tokens
+
+
+def lookups() -> None:
+    assert [model.id for model in gpt.models.list()] == [model.id for model in claude.models.list()]
+    assert claude.messages.count_tokens(model="m", messages=HELLO).input_tokens > 0
+    assert gpt.responses.input_tokens.count(model="m", input="hello").input_tokens > 0
+
+    # The SDK asks for packed vectors, which its own types do not allow.
+    one, other, same = (it.embedding for it in openai.embeddings.create(model="m", input=["a", "b", "a"]).data)
+    assert one == same != other and abs(sum(it * it for it in one) - 1) < 1e-3
+
+
 errors()
+settings()
+lookups()
 chat()
 responses()
 messages()

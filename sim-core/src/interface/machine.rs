@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::evidence::{Doubt, Evidence, Goal};
-use self::incident::Incident;
+pub use self::incident::JobFault;
 pub use self::line::{Act, DiskLoss, FileCall, Line, Segment, Stage};
 use crate::values::id::NodeId;
 use crate::values::time::Time;
@@ -115,11 +115,11 @@ pub trait Programs: Send + Sync {
     /// Returns the digest of the real file with such a name.
     fn digest(&self, name: &str) -> Option<String>;
 
-    /// Returns whether its first program is a job. A search then draws incidents, and no other faults.
+    /// Returns whether its first program is a job. That then draws the faults of a search.
     fn has_job(&self) -> bool;
 
-    /// Returns the incidents of the case with this number, from 0. `None` if there is nothing to hit.
-    fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<Incident>>;
+    /// Returns the faults of the job's case with this number, from 0. `None` if there is nothing to hit.
+    fn draw_faults(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<JobFault>>;
 }
 
 /// The search of `synod test`.

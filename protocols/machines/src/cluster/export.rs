@@ -9,6 +9,7 @@ use std::path::{Component, Path, PathBuf};
 use records::secrets::{mask_bytes, masked};
 use sim_core::id::NodeId;
 
+use super::prepare::{COMPILED, is_compiled};
 use crate::System;
 use crate::disk::{ALL_BYTES, DIRECTORY, Disk};
 
@@ -46,7 +47,9 @@ fn place(name: &Path) -> PathBuf {
 
 /// A symbolic link becomes a file with its target, so that nothing here leads to another file of the real machine.
 fn write_disk(disk: &Disk, folder: &Path) -> io::Result<()> {
-    for (name, inode) in disk.image.all_names() {
+    for (name, inode) in
+        disk.image.all_names().filter(|(name, _)| !is_compiled(name) && !name.ends_with(COMPILED))
+    {
         let path = folder.join(place(name));
         if inode == DIRECTORY {
             fs::create_dir_all(&path)?;

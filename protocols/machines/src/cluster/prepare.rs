@@ -1,6 +1,10 @@
-//! Runs the command that prepares the disk of a machine. It runs once in a process, alone and without faults.
+//! Prepares the disk of a machine: with its command `prepare`, and for a job with the files that Python compiles.
+//!
+//! Each program for that runs once in a process, alone and without faults.
 
 use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 
 use sim_core::digest::Digest;
@@ -10,6 +14,7 @@ use sim_core::time::{Duration, Time};
 use super::Cluster;
 use crate::config::Config;
 use crate::disk::Snapshot;
+use crate::job::{JOB, NO_BYTECODE};
 use crate::machine::{Machine, Output, Packet, wake};
 use crate::real_files::RealFiles;
 use crate::runtime::{self, Input};
@@ -32,42 +37,80 @@ pub(crate) struct Prepared {
 
 type Outcome = Result<Arc<Prepared>, String>;
 
+/// The folders in which Python keeps what it has compiled.
+pub(super) const COMPILED: &str = "__pycache__";
+
+pub(super) fn is_compiled(name: &Path) -> bool {
+    name.parent().is_some_and(|folder| folder.ends_with(COMPILED))
+}
+
 impl Cluster {
     /// The disk with which a node first boots; `None` for an empty one.
     pub(super) fn prepared(self: &Arc<Self>, node: NodeId) -> Option<Outcome> {
-        static KNOWN: Mutex<BTreeMap<u64, Arc<OnceLock<Outcome>>>> = Mutex::new(BTreeMap::new());
+        let own = self.prepared_by_command(node);
+        if self.job.is_none() || node != JOB || matches!(own, Some(Err(_))) {
+            return own;
+        }
+
+        // An installer such as uv compiles nothing, and each start would then take many times as long.
+        let (own, mut program) =
+            (own.and_then(Result::ok), self.hosts[node.index()].program.clone());
+        program.environment.remove(OsStr::new(NO_BYTECODE));
+        Some(self.once(&program, node, own.as_deref(), || {
+            let (disk, _) = execute(&program, node, own.as_deref(), true)?;
+            Ok(disk.add_files_to(own.as_ref().map(|it| &it.disk), is_compiled))
+        }))
+    }
+
+    fn prepared_by_command(self: &Arc<Self>, node: NodeId) -> Option<Outcome> {
         let host = &self.hosts[node.index()];
-        let (program, system) = (host.prepare.as_ref()?, Arc::new(self.system()));
+        let program = host.prepare.as_ref()?;
+        let original =
+            match host.copy_of.and_then(|other| self.prepared_by_command(other)).transpose() {
+                Ok(original) => original,
+                Err(reason) => return Some(Err(reason)),
+            };
 
-        let original = match host.copy_of.and_then(|other| self.prepared(other)).transpose() {
-            Ok(original) => original,
-            Err(reason) => return Some(Err(reason)),
-        };
+        Some(self.once(program, node, original.as_deref(), || {
+            let executed = execute(program, node, original.as_deref(), false);
+            let disk = executed.and_then(|(disk, failure)| failure.map_or(Ok(disk), Err));
+            disk.map_err(|reason| format!("`prepare` of {} {reason}", host.name))
+        }))
+    }
 
+    /// Makes the disk that a program leaves, unless that is known.
+    fn once(
+        self: &Arc<Self>,
+        program: &Program,
+        node: NodeId,
+        original: Option<&Prepared>,
+        make: impl FnOnce() -> Result<Snapshot, String>,
+    ) -> Outcome {
+        static KNOWN: Mutex<BTreeMap<u64, Arc<OnceLock<Outcome>>>> = Mutex::new(BTreeMap::new());
+        let system = Arc::new(self.system());
         let inputs =
             (format!("{program:?}"), system.hosts_file(), &system.directory, &system.declined);
-        let original_key = original.as_ref().map(|it| it.key);
+        let original_key = original.map(|it| it.key);
         let key = Digest::of(&(inputs, node, system.date, system.timescale(), original_key));
+
         let known = Arc::clone(lock(&KNOWN).entry(key).or_default());
         let outcome = known.get_or_init(|| {
-            let disk = system.enter(|| execute(program, node, original.as_deref()));
-            let disk = disk.map_err(|reason| format!("`prepare` of {} {reason}", host.name))?;
-            Ok(Arc::new(Prepared {
-                key,
-                disk,
-                real_files: std::mem::take(&mut system.seen().real_files),
-            }))
+            let disk = system.enter(make)?;
+            let mut real_files = std::mem::take(&mut system.seen().real_files);
+            original.into_iter().for_each(|it| real_files.extend(&it.real_files));
+            Ok(Arc::new(Prepared { key, disk, real_files }))
         });
-        Some(outcome.clone())
+        outcome.clone()
     }
 }
 
-/// Takes the place of the kernel for one machine.
+/// Takes the place of the kernel for one machine, perhaps only until that first turns to another. Also returns how it has failed.
 fn execute(
     program: &Program,
     node: NodeId,
     original: Option<&Prepared>,
-) -> Result<Snapshot, String> {
+    ends_at_contact: bool,
+) -> Result<(Snapshot, Option<String>), String> {
     let system = System::current();
     let limit = system.timescale() * LONGEST;
     // So no file is newer than the start of a run.
@@ -109,9 +152,14 @@ fn execute(
                 },
             );
         }
-        let resend = state
-            .tcp
-            .flush(|to, segment| packets.extend((to == node).then_some(Packet::Segment(segment))));
+        let mut has_contact = false;
+        let resend = state.tcp.flush(|to, segment| {
+            has_contact |= to != node;
+            packets.extend((to == node).then_some(Packet::Segment(segment)));
+        });
+        if has_contact && ends_at_contact {
+            break (Cause::Success, String::new());
+        }
         syncing = state.disk.finish_syncs();
 
         let is_busy = !packets.is_empty() || !syncing.is_empty();
@@ -127,5 +175,5 @@ fn execute(
 
     let disk = machine.lock().disk.snapshot();
     machine.enter(|| drop(process));
-    if cause == Cause::Success { Ok(disk) } else { Err(text) }
+    Ok((disk, (cause != Cause::Success).then_some(text)))
 }

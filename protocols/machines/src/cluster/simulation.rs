@@ -2,6 +2,8 @@
 //!
 //! Each run has a [`System`] of its own, so runs share nothing, and any thread can make one.
 
+mod rehearsal;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -13,11 +15,10 @@ use serde_json::{Value as Json, json};
 use sim_core::detail::Detail;
 use sim_core::digest::Digest;
 use sim_core::durability::NO_LOST_WRITE;
-use sim_core::fault::When;
-use sim_core::fault::{FaultSpec, Incident};
+use sim_core::fault::{FaultSpec, When};
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::id::NodeId;
-use sim_core::machine::{Evidence, Programs, SearchKeys};
+use sim_core::machine::{Evidence, JobFault, Programs, SearchKeys};
 use sim_core::meaning::{Column, Described, meanings, metrics};
 use sim_core::outcome::{Judgement, Measure, Measurement, Metric, Metrics, Outcome, Verdict};
 use sim_core::protocol::Contract;
@@ -38,8 +39,8 @@ use super::patterns::NEVER;
 use super::{Cluster, export};
 use crate::duties::RECOVERY;
 use crate::invariant::NO_PANIC;
-use crate::job::Requests;
 use crate::job::ledger::{self, BUDGET, DEADLINE, EFFECTS, RESULT};
+use crate::job::search::Targets;
 use crate::protocol::{DISK, GRACE};
 use crate::real_files::RealFiles;
 use crate::runtime::Sharing;
@@ -155,9 +156,16 @@ fn build(
     mut setup: Setup,
 ) -> Result<Box<dyn Simulation>, SettingsError> {
     let keys: Keys = protocol.read().map_err(|error| error.under("protocol"))?;
-    let clients = workload.get("clients").and_then(|count| count.read().ok()).unwrap_or(1);
     setup.faults.extend(keys.incident.iter().cloned().map(FaultSpec::from));
-    let mut cluster = Cluster::new(&keys, clients, &setup.faults);
+    let calm = rehearsal::without_faults(&keys, &setup)
+        .map(|(keys, setup)| assemble(&keys, workload, setup));
+    let machines = assemble(&keys, workload, setup)?;
+    Ok(Box::new(Machines { calm: calm.transpose()?.map(Box::new), ..machines }))
+}
+
+fn assemble(keys: &Keys, workload: &Settings, mut setup: Setup) -> Result<Machines, SettingsError> {
+    let clients = workload.get("clients").and_then(|count| count.read().ok()).unwrap_or(1);
+    let mut cluster = Cluster::new(keys, clients, &setup.faults);
     let upgrades = cluster.upgrades(&mut setup);
     let cluster = Arc::new(cluster);
 
@@ -176,15 +184,16 @@ fn build(
     });
     let inner =
         Arc::new(cluster.system()).enter(|| (PLAIN.build)(&settings(&config), workload, setup))?;
-    Ok(Box::new(Machines {
+    Ok(Machines {
         inner,
         cluster,
         upgrades,
         last_evidence: Mutex::default(),
         remains: Mutex::default(),
         files_read: Mutex::default(),
-        requests: OnceLock::new(),
-    }))
+        targets: OnceLock::new(),
+        calm: None,
+    })
 }
 
 /// Why a run is made, which decides whether it boots.
@@ -208,8 +217,10 @@ struct Machines {
     /// The system of a run that was cancelled, or that has failed in a search. It may have taken minutes.
     remains: Mutex<Option<Arc<System>>>,
     files_read: Mutex<BTreeSet<String>>,
-    /// Those of a job in its first run, at which incidents are aimed.
-    requests: OnceLock<Requests>,
+    /// Those of a job in its first run, at which faults are aimed.
+    targets: OnceLock<Targets>,
+    /// The same job without anything that goes wrong, if its effects are compared with that.
+    calm: Option<Box<Self>>,
 }
 
 impl Machines {
@@ -323,11 +334,15 @@ impl Machines {
         purpose: Purpose,
         mut run: impl FnMut(&dyn Simulation) -> (Outcome, T),
     ) -> (Outcome, T, Option<Arc<System>>) {
+        let rehearsal = self.rehearsal(seed);
         // The first system prepares the disks, whose programs are no part of a boot.
         let new_system = || self.system(purpose == Purpose::Story);
         let (mut first, mut last) = (Some(new_system()), None);
         let mut attempt = || {
             last = Some(first.take().unwrap_or_else(new_system).map(|system| {
+                if let Some(rehearsal) = &rehearsal {
+                    _ = system.rehearsal.set(rehearsal.clone());
+                }
                 (system.enter(|| runtime::without_closures(|| run(&*self.inner))), system)
             }));
         };
@@ -580,13 +595,13 @@ impl Programs for Machines {
         self.cluster.job.is_some()
     }
 
-    fn draw_incidents(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<Incident>> {
-        let requests = self.requests.get_or_init(|| {
+    fn draw_faults(&self, number: u64, only: Option<&[&str]>) -> Option<Vec<JobFault>> {
+        let targets = self.targets.get_or_init(|| {
             let (_, (), system) = self.around(0, Purpose::Outcome, |inner| (inner.run(0), ()));
-            system.map(|system| system.run().job.requests.clone()).unwrap_or_default()
+            system.map(|system| system.run().job.targets.clone()).unwrap_or_default()
         });
-        let drawn = self.cluster.job.as_ref()?.draw(number, requests, only);
-        (!requests.is_empty()).then_some(drawn)
+        let drawn = self.cluster.job.as_ref()?.draw(number, targets, only);
+        targets.has_requests().then_some(drawn)
     }
 }
 

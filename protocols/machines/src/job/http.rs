@@ -9,13 +9,13 @@ const MOST_HEADERS: usize = 128;
 /// The first byte of a handshake of TLS.
 const HANDSHAKE: u8 = 0x16;
 
-/// Of its headers only one is kept, so that no key can reach a story or a file.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Request {
     pub(super) method: String,
     /// With its query.
     pub(super) target: String,
-    pub(super) idempotency_key: Option<String>,
+    /// Their names are in lower case. They have the keys of APIs, so no story may show all of them.
+    pub(super) headers: Vec<(String, String)>,
     pub(super) body: Vec<u8>,
     /// Whether the connection ends after the reply.
     pub(super) is_last: bool,
@@ -24,6 +24,11 @@ pub(super) struct Request {
 impl Request {
     pub(super) fn only_reads(&self) -> bool {
         ["GET", "HEAD"].contains(&self.method.as_str())
+    }
+
+    pub(super) fn header(&self, name: &str) -> Option<&str> {
+        let found = self.headers.iter().find(|(own, _)| own.eq_ignore_ascii_case(name));
+        found.map(|(_, value)| value.as_str())
     }
 
     pub(super) fn path(&self) -> &str {
@@ -50,29 +55,40 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Option<(Request, usize)>, Flaw> {
     let Status::Complete(start) = head.parse(bytes).map_err(|_| Flaw::Malformed)? else {
         return incomplete();
     };
-    let header = |name: &str| {
-        let found = head.headers.iter().find(|it| it.name.eq_ignore_ascii_case(name))?;
-        Some(String::from_utf8_lossy(found.value).trim().to_owned())
+    let mut request = Request {
+        method: head.method.unwrap_or_default().to_owned(),
+        target: head.path.unwrap_or_default().to_owned(),
+        headers: Vec::new(),
+        body: Vec::new(),
+        is_last: head.version == Some(0),
     };
+    for header in &*head.headers {
+        let value = String::from_utf8_lossy(header.value).trim().to_owned();
+        request.headers.push((header.name.to_ascii_lowercase(), value));
+    }
+    request.is_last |=
+        request.header("connection").is_some_and(|it| it.eq_ignore_ascii_case("close"));
 
-    let body = if header("transfer-encoding").is_some() {
+    let body = if request.header("transfer-encoding").is_some() {
         chunks(bytes, start)?
     } else {
-        let length = header("content-length").map_or(Ok(0), |it| it.parse());
+        let length = request.header("content-length").map_or(Ok(0), str::parse);
         let end = end_of(start, length.map_err(|_| Flaw::Malformed)?)?;
         bytes.get(start..end).map(|body| (body.to_vec(), end))
     };
     let Some((body, end)) = body else { return incomplete() };
+    Ok(Some((Request { body, ..request }, end)))
+}
 
-    let closes = header("connection").is_some_and(|it| it.eq_ignore_ascii_case("close"));
-    let request = Request {
-        method: head.method.unwrap_or_default().to_owned(),
-        target: head.path.unwrap_or_default().to_owned(),
-        idempotency_key: header("idempotency-key"),
-        body,
-        is_last: closes || head.version == Some(0),
-    };
-    Ok(Some((request, end)))
+/// What lets a client send the body of its request.
+pub(super) const CONTINUE: &[u8] = b"HTTP/1.1 100 Continue\r\n\r\n";
+
+/// Whether these bytes are the head of a request, whose client waits for that.
+pub(super) fn awaits_continue(bytes: &[u8]) -> bool {
+    let mut headers = [httparse::EMPTY_HEADER; MOST_HEADERS];
+    let mut head = httparse::Request::new(&mut headers);
+    head.parse(bytes) == Ok(Status::Complete(bytes.len()))
+        && head.headers.iter().any(|it| it.name.eq_ignore_ascii_case("expect"))
 }
 
 fn end_of(start: usize, length: u64) -> Result<usize, Flaw> {
@@ -105,11 +121,12 @@ fn head(status: u16, headers: &[(&str, String)]) -> String {
         200 => "OK",
         400 => "Bad Request",
         404 => "Not Found",
-        413 => "Content Too Large",
+        409 => "Conflict",
         422 => "Unprocessable Content",
         429 => "Too Many Requests",
         500 => "Internal Server Error",
         503 => "Service Unavailable",
+        504 => "Gateway Timeout",
         _ => "Overloaded",
     };
     let mut text = format!("HTTP/1.1 {status} {reason}\r\n");
@@ -168,7 +185,7 @@ mod tests {
             }
             let (request, end) = parse(&[&bytes[..], b"GET"].concat()).unwrap().unwrap();
             prop_assert_eq!((request.path(), &request.body[..], end), ("/a", body.as_bytes(), bytes.len()));
-            prop_assert_eq!(request.idempotency_key.as_deref(), Some("k"));
+            prop_assert_eq!(request.header("Idempotency-key"), Some("k"));
         }
 
         #[test]

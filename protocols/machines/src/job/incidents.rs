@@ -1,61 +1,66 @@
-//! Checks the incidents of a job, finds the requests that they hit, and draws them for a search.
+//! Checks the incidents of a job, and finds the requests that they hit.
 
 use std::collections::BTreeMap;
 
-use sim_core::digest::Digest;
 use sim_core::fault::{Fault, Incident, IncidentKind as Kind};
 use sim_core::injected::Injected;
 use sim_core::outcome::FaultEvent;
-use sim_core::rng::{Draw, Random as _};
 use sim_core::time::{Duration, Time};
 
-use super::{Job, Mistakes, PROVIDER, Requests};
-use crate::machine::draw;
+use super::{Job, Mistakes, PROVIDER};
 
 /// What a refusal takes. Requests that were sent together arrive within this time, so none is taken for a repetition.
 pub(super) const REFUSAL: Duration = Duration::from_millis(100);
 
-/// What `Retry-After` says in an incident.
-pub(super) const RETRY_AFTER: Duration = Duration::from_secs(20);
+/// The kinds that can hit any request, and those that only a tool has.
+pub(super) const ANYWHERE: [Kind; 6] =
+    [Kind::Overload, Kind::Outage, Kind::Hang, Kind::Kill, Kind::RateLimit, Kind::Slow];
+const OF_TOOLS: [Kind; 3] = [Kind::LostReply, Kind::LateError, Kind::Conflict];
 
-const MINUTE: Duration = Duration::from_secs(60);
+/// The ways of a model. It keeps each for the rest of the run, so that a retry does not get round it.
+const HABITS: [Kind; 4] = [Kind::Preamble, Kind::ParallelCalls, Kind::Thinking, Kind::Loop];
 
-/// The most incidents of a drawn case.
-const MOST_DRAWN: u64 = 3;
-
-fn applies(kind: Kind, host: &str) -> bool {
-    match kind {
-        Kind::Cut | Kind::Stall | Kind::Truncated | Kind::Malformed | Kind::Lie => host == PROVIDER,
-        Kind::LostReply => host != PROVIDER,
-        _ => true,
-    }
+/// Whether it hits a number of attempts, and not all requests for some time.
+pub(super) fn is_repeated(kind: Kind) -> bool {
+    kind != Kind::Outage && !HABITS.contains(&kind)
 }
 
-fn host_of(incident: &Incident) -> &str {
+/// Whether each request that it hits counts against `tolerates`. A kill counts by the start that follows it.
+pub(super) fn is_failure(kind: Kind) -> bool {
+    is_repeated(kind) && kind != Kind::Kill
+}
+
+pub(super) fn host_of(incident: &Incident) -> &str {
     incident.at.as_deref().unwrap_or(PROVIDER)
-}
-
-/// How much later the reply comes.
-pub(super) fn delay(incident: &Incident) -> Duration {
-    if incident.kind == Kind::Slow { incident.lasts.unwrap_or(MINUTE) } else { Duration::ZERO }
 }
 
 /// The faults from the place `first_table` on were written as `[[incident]]`, and have the keys of that table.
 pub(super) fn check(job: &Job, first_table: usize, mistakes: &mut Mistakes) {
+    let mut hosts = Vec::from_iter(job.services.iter().map(String::as_str));
+    for name in job.agents.iter().filter_map(|agent| agent.provider.as_deref()) {
+        hosts.extend((!hosts.contains(&name)).then_some(name));
+    }
+
     for (place, incident) in &job.incidents {
         let (host, kind) = (host_of(incident), incident.kind);
-        let ([of_fault, of_table], reason) = if !job.services.iter().any(|name| name == host) {
-            (["host", "at"], format!("the hosts are {}", job.services.join(", ")))
-        } else if !applies(kind, host) {
-            let other =
-                if host == PROVIDER { "a tool, whose host it must name" } else { "the provider" };
+        let is_tool = job.endpoints.iter().any(|it| it.host == host);
+        let applies =
+            ANYWHERE.contains(&kind) || kind == Kind::Closed || OF_TOOLS.contains(&kind) == is_tool;
+        let ([of_fault, of_table], reason) = if !hosts.contains(&host) {
+            (["host", "at"], format!("the hosts are {}", hosts.join(", ")))
+        } else if !applies {
+            let other = if is_tool { "the provider" } else { "a tool, whose host it must name" };
             (["incident", "kind"], format!("this happens only at {other}"))
         } else if incident.request == 0 {
             (["nth", "request"], "the first request has the number 1".to_owned())
-        } else if incident.times == Some(0) || incident.times.is_some() && kind == Kind::Outage {
-            (["times"; 2], "it must be at least 1, and an outage has `for` in its place".to_owned())
-        } else if incident.lasts.is_some() && ![Kind::Outage, Kind::Slow].contains(&kind) {
-            (["for"; 2], "only `outage` and `slow` have a length".to_owned())
+        } else if incident.times == Some(0) {
+            (["times"; 2], "it must be at least 1".to_owned())
+        } else if incident.times.is_some() && !is_repeated(kind) {
+            (["times"; 2], format!("remove this: `{}` hits all later requests too", kind.name()))
+        } else if incident.lasts.is_some()
+            && ![Kind::Outage, Kind::Slow, Kind::RateLimit].contains(&kind)
+        {
+            (["for"; 2], "only `outage`, `slow` and `rate-limit` have a length".to_owned())
         } else {
             continue;
         };
@@ -79,22 +84,35 @@ struct Hit {
     last: Time,
 }
 
+/// A request, as far as incidents depend on it.
+pub(super) struct Attempt<'a> {
+    /// Its host and its provider, each with its number among the requests to that.
+    pub(super) numbers: Vec<(&'a str, u32)>,
+    /// The kinds that can hit it.
+    pub(super) kinds: Vec<Kind>,
+    /// Its digest.
+    pub(super) contents: u64,
+    pub(super) now: Time,
+}
+
 impl Begun {
-    /// The incident that hits the request with this number and digest.
-    pub(super) fn hit<'a>(
-        &mut self,
-        job: &'a Job,
-        host: &str,
-        number: u32,
-        contents: u64,
-        now: Time,
-    ) -> Option<&'a Incident> {
-        for (place, incident) in &job.incidents {
+    /// The incident that hits a request.
+    pub(super) fn hit<'a>(&mut self, job: &'a Job, attempt: &Attempt<'_>) -> Option<&'a Incident> {
+        let Attempt { contents, now, .. } = *attempt;
+        // A habit would otherwise hide all that follow it.
+        let mut incidents = Vec::from_iter(&job.incidents);
+        incidents.sort_by_key(|(_, it)| HABITS.contains(&it.kind));
+
+        for (place, incident) in incidents {
+            let Some((_, number)) = attempt.numbers.iter().find(|it| it.0 == host_of(incident))
+            else {
+                continue;
+            };
             let is_hit = match self.0.get(place) {
-                _ if host_of(incident) != host => false,
-                // Another incident may have taken its request, and it then takes the next.
-                None => number >= incident.request,
-                Some(hit) if incident.kind == Kind::Outage => {
+                _ if !attempt.kinds.contains(&incident.kind) => false,
+                // Its request may have had another incident, or no room for this one. It then takes the next.
+                None => *number >= incident.request,
+                Some(hit) if !is_repeated(incident.kind) => {
                     incident.lasts.is_none_or(|lasts| now < hit.first + lasts)
                 }
                 Some(hit) => {
@@ -117,6 +135,10 @@ impl Begun {
         None
     }
 
+    pub(super) fn has_any(&self) -> bool {
+        !self.0.is_empty()
+    }
+
     /// Whether the incident at this place has hit a request.
     pub(super) fn has(&self, place: usize) -> bool {
         self.0.contains_key(&place)
@@ -133,69 +155,5 @@ impl Begun {
         }
         events.sort_by_key(|event| event.at);
         events
-    }
-}
-
-impl Job {
-    /// The incidents of the case with this number, from 0, for a job that makes these `requests` without any.
-    ///
-    /// The cases take each kind at each host in turn. Each lap moves on to another request, and later laps add further
-    /// incidents. All together stay within what the job tolerates, except for an outage.
-    pub(crate) fn draw(
-        &self,
-        number: u64,
-        requests: &Requests,
-        only: Option<&[&str]>,
-    ) -> Vec<Incident> {
-        let mut choices = Vec::new();
-        for (kind, _) in Kind::ALL {
-            // No program can be right with a liar as its only model.
-            let is_wanted = only.map_or(kind != Kind::Lie, |names| names.contains(&kind.name()));
-            let hosts = requests.iter().filter(|(host, _)| is_wanted && applies(kind, host));
-            choices.extend(hosts.map(|(host, count)| (kind, host.as_str(), u64::from(*count))));
-        }
-        let Some(lap) = number.checked_div(choices.len() as u64) else { return Vec::new() };
-        let random = &mut draw(Digest::of(&(number, "incidents")));
-
-        let (kind, host, count) = choices[(number % choices.len() as u64) as usize];
-        let request = match lap {
-            0 => 1,
-            1 => count,
-            _ if count <= 2 * lap => 1 + (lap - 1) % count,
-            _ => 1 + random.below(count),
-        };
-        let mut left = u64::from(self.keys.tolerates.max(1));
-        let is_alone = lap < 2 || random.below(2) == 0;
-        let times = if is_alone { left } else { 1 + random.below(left) };
-        let mut all = vec![drawn(kind, host, request, times, lap == 0, random)];
-        left -= u64::from(all[0].times.unwrap_or(1));
-
-        while !is_alone && left > 0 && (all.len() as u64) < MOST_DRAWN {
-            let (kind, host, count) = choices[random.below(choices.len() as u64) as usize];
-            all.push(drawn(kind, host, 1 + random.below(count + 1), 1, false, random));
-            left -= 1;
-        }
-        all
-    }
-}
-
-fn drawn(
-    kind: Kind,
-    host: &str,
-    request: u64,
-    times: u64,
-    is_worst: bool,
-    random: &mut Draw,
-) -> Incident {
-    let lengths = [None, Some(Duration::from_secs(20)), Some(Duration::from_secs(240))];
-    let length = if is_worst { None } else { lengths[random.below(3) as usize] };
-    // Each kill costs a whole start of the program.
-    let repeats = times > 1 && ![Kind::Outage, Kind::Kill, Kind::Lie].contains(&kind);
-    Incident {
-        kind,
-        at: (host != PROVIDER).then(|| host.to_owned()),
-        request: request as u32,
-        times: repeats.then_some(times as u32),
-        lasts: length.filter(|_| [Kind::Outage, Kind::Slow].contains(&kind)),
     }
 }

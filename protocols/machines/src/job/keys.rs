@@ -38,6 +38,12 @@ pub(crate) struct JobKeys {
     /// Number of failed requests and kills after which it must still succeed; by default 3.
     #[serde(default = "three")]
     pub(crate) tolerates: u32,
+    /// Providers without which it may give up, although another one is up.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) needs: Vec<String>,
+    /// Fields of its requests that the provider accepts without an effect, although it does not know or simulate them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) extra_fields: Vec<String>,
     /// Hosts that it may look for in vain, such as that of its telemetry. Any other leaves the test undecided.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) unreachable: Vec<String>,
@@ -59,6 +65,15 @@ pub(crate) struct Agent {
     pub(crate) tokens: Option<u64>,
     /// Cost of a call.
     pub(crate) price: Option<f64>,
+    /// Further cost for a million tokens of requests.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) input_price: Option<f64>,
+    /// Further cost for a million tokens of answers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) output_price: Option<f64>,
+    /// Most tokens of a request; by default 200,000, and 8,192 for each text to embed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) context_window: Option<u64>,
     /// Probability that it gives the right answer, where the script also has wrong ones.
     pub(crate) competence: Option<Ratio>,
     /// Probability that a call returns an error.
@@ -91,7 +106,7 @@ pub(crate) struct Answer {
     pub(crate) arguments: Option<BTreeMap<String, Json>>,
 }
 
-/// An HTTP endpoint at which each request but GET and HEAD has an effect.
+/// An HTTP endpoint at which requests have effects.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "JobTool")]
@@ -102,12 +117,15 @@ pub(crate) struct Tool {
     pub(crate) reply: Option<String>,
     /// Most effects that a job may have here. Without it, only equal requests count as repeated.
     pub(crate) most_effects: Option<u64>,
-    /// Fewest effects that a job which succeeds must have had here; by default `most_effects`, or else one for
-    /// each different request.
+    /// Fewest effects that a job which succeeds must have had here; by default `most_effects`, or else as many as
+    /// without incidents.
     pub(crate) least_effects: Option<u64>,
-    /// Whether a repeated `Idempotency-Key` gets the first reply and has no effect; by default true.
+    /// Whether a request with a known key gets the first reply and has no effect; by default true.
     #[serde(default = "yes")]
     pub(crate) idempotency_keys: bool,
+    /// Name of the header or the field that has that key; by default any header with "idempotency" in its name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) key_name: Option<String>,
     /// Time that a request takes; by default 200 ms.
     pub(crate) time: Option<CallTime>,
 }

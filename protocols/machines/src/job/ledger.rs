@@ -1,8 +1,8 @@
-//! What a job has done in one run, and the checks of that.
+//! What a job has done in one run, and what is measured of that.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
-use sim_core::fault::{Incident, IncidentKind as Kind};
 use sim_core::gauge::{Measure, Metric};
 use sim_core::harm::{Count, Figure, Harm};
 use sim_core::machine::Evidence;
@@ -10,10 +10,12 @@ use sim_core::meaning::{Better, Column, Described};
 use sim_core::providers::Traffic;
 use sim_core::time::Time;
 
+use super::conversation::Stored;
 use super::incidents::Begun;
-use super::keys::Tool;
+use super::keys::Agent;
+use super::search::Targets;
 use super::tools::Effects;
-use super::{Job, Requests};
+use super::{Job, quote};
 use crate::invariant::Invariant;
 use crate::problem::Note;
 
@@ -71,18 +73,31 @@ pub(crate) const HARMS: &[Harm] = &[
 
 pub(crate) const FIGURES: &[Figure] = &[(MEASURED[1].metric.name, "A job that succeeded took {}")];
 
+/// The beginning of an answer, which is all that the job has got of it.
+pub(super) struct Fragment {
+    pub(super) text: String,
+    pub(super) request: u32,
+    /// Whether its stream broke off. Otherwise the model has ended it there.
+    pub(super) is_broken: bool,
+}
+
 #[derive(Default)]
 pub(crate) struct Ledger {
     /// How often the program was started.
     pub(crate) starts: u32,
     /// When the job ended, and whether it succeeded.
     pub(crate) end: Option<(Time, bool)>,
-    pub(crate) requests: Requests,
+    /// How many requests each host and each named provider has got.
+    requests: BTreeMap<String, u32>,
+    pub(crate) targets: Targets,
     /// The hosts that it has looked up in vain.
     pub(crate) strangers: BTreeSet<String>,
 
     pub(crate) begun: Begun,
     pub(super) traffic: Option<Traffic>,
+    pub(super) stored: Stored,
+    /// For a host and perhaps a model, the time for which `Retry-After` has told the job to wait.
+    pub(super) waits: BTreeMap<(String, Option<String>), Range<Time>>,
     /// By the place of the tool.
     pub(super) effects: BTreeMap<usize, Effects>,
 
@@ -90,9 +105,24 @@ pub(crate) struct Ledger {
     pub(super) failed_calls: u64,
     pub(crate) tokens: u64,
     cost: Option<f64>,
-    /// What counts against `tolerates`.
+    /// The names of the models that it has asked, and the digests of the whole answers that it has got.
+    pub(super) asked: BTreeSet<String>,
+    pub(super) answers: BTreeSet<u64>,
+    /// The last answer, if that was incomplete.
+    pub(super) fragment: Option<Fragment>,
+
+    /// The requests that have failed through no fault of the job.
     pub(super) setbacks: u32,
-    pub(super) has_met_outage: bool,
+    /// Those that came before `Retry-After` had passed.
+    pub(super) early_requests: u32,
+    /// The last request for an answer and the reason, if the provider has found it invalid.
+    pub(super) invalid: Option<String>,
+    /// The hosts and the providers whose outages it has met.
+    pub(super) down: BTreeSet<String>,
+    /// Whether a model has refused, or calls tools for ever.
+    pub(super) is_model_stuck: bool,
+    /// Whether a model has repeated a call, so that a repeated effect is not the job's doing.
+    pub(super) has_extra_calls: bool,
     /// Whether a model has given a wrong answer, as its `competence` allows.
     pub(super) has_erred: bool,
 
@@ -101,8 +131,9 @@ pub(crate) struct Ledger {
     /// The tools at which a changed request may have been a retry, or a request for another effect.
     pub(super) unsure: BTreeSet<String>,
     /// Why it was allowed to fail, and how it has.
-    excused: Option<(&'static str, String)>,
-    /// What the checkers have not heard yet.
+    pub(super) excused: Option<(&'static str, String)>,
+    /// What the story and the checkers have not heard yet.
+    pub(super) lines: Vec<String>,
     notes: Vec<Note>,
 }
 
@@ -120,11 +151,6 @@ impl Ledger {
         let count = self.requests.entry(host.to_owned()).or_default();
         *count += 1;
         *count
-    }
-
-    pub(super) fn note_incident(&mut self, incident: Option<&Incident>) {
-        self.setbacks += u32::from(incident.is_some());
-        self.has_met_outage |= incident.is_some_and(|it| it.kind == Kind::Outage);
     }
 
     pub(super) fn count_call(&mut self, job: &Job) {
@@ -151,93 +177,8 @@ impl Ledger {
         self.calls > 0
     }
 
-    pub(crate) fn miss_deadline(&mut self, job: &Job, now: Time) {
-        self.end = Some((now, false));
-        let words =
-            format!("the job has not ended within {}{}", job.keys.deadline, self.of_strangers());
-        self.judge(DEADLINE, Some(words));
-    }
-
-    /// `error` says how the program has ended, unless that was with success. With `has_lost_peer`, a fault of the network
-    /// has reached it.
-    pub(crate) fn finish<'a>(
-        &mut self,
-        job: &Job,
-        now: Time,
-        error: Option<&str>,
-        mut printed: impl Iterator<Item = &'a str>,
-        has_lost_peer: bool,
-    ) {
-        let missing =
-            job.result.as_ref().filter(|pattern| !printed.any(|line| pattern.is_match(line)));
-        let missing = missing
-            .map(|it| format!("has ended, and no line of its output matches {:?}", it.as_str()));
-        let failure = error.map(str::to_owned).or(missing);
-        self.end = Some((now, failure.is_none()));
-        self.judge(DEADLINE, None);
-
-        let Some(failure) = failure else {
-            self.check_missing_effects(job);
-            return self.judge(RESULT, None);
-        };
-        // The story has the output that follows this line.
-        let first = failure.lines().next().unwrap_or_default();
-        // To give up is to exit with an error. Its caller would take anything else for a success.
-        let gives_up = error.is_some();
-        let excuses = [
-            (self.has_erred, "the job failed after a wrong answer of a model"),
-            (gives_up && self.has_met_outage, "the job gave up in an outage"),
-            (gives_up && has_lost_peer, "the job gave up after a fault of the network"),
-            (
-                gives_up && self.setbacks > job.keys.tolerates,
-                "the job gave up after more failures than it `tolerates`",
-            ),
-        ];
-        if let Some((_, excuse)) = excuses.into_iter().find(|(applies, _)| *applies) {
-            self.excused = Some((excuse, format!("it {first}")));
-            return;
-        }
-        let after = match self.setbacks {
-            _ if self.has_met_outage || self.setbacks > job.keys.tolerates => {
-                ". It may give up here, but only by exiting with an error".to_owned()
-            }
-            0 if self.failed_calls > 0 => ", after refusals that it has caused itself".to_owned(),
-            0 if self.unscripted.is_some() && self.strangers.is_empty() => {
-                ", although no request had failed. If it needs other answers, add a [[script]]"
-                    .to_owned()
-            }
-            0 => ", although no request had failed".to_owned(),
-            count => format!(
-                ", after {count} of the {} failures that it `tolerates`",
-                job.keys.tolerates
-            ),
-        };
-        self.judge(RESULT, Some(format!("the job {first}{after}{}", self.of_strangers())));
-    }
-
-    /// A job that reports success has not swallowed the error of a tool.
-    fn check_missing_effects(&mut self, job: &Job) {
-        for (place, endpoint) in job.endpoints.iter().enumerate() {
-            let (count, wanted) =
-                self.effects.get(&place).map_or((0, 0), |it| (it.count, it.wanted.len() as u64));
-            let Tool { url, least_effects, most_effects, .. } = &endpoint.keys;
-            let stated = least_effects.or(*most_effects);
-            let least = stated.unwrap_or(wanted);
-
-            // A refused request and a changed one may be two attempts at one effect.
-            if stated.is_none() && 0 < count && count < least {
-                self.unsure.insert(url.clone());
-            } else if count < least {
-                let words = format!(
-                    "the job reports success after {count} of {least} effects at {url}; `least_effects` allows fewer"
-                );
-                self.judge(EFFECTS, Some(words));
-            }
-        }
-    }
-
     /// The end of a sentence that names the hosts which are not simulated.
-    fn of_strangers(&self) -> String {
+    pub(super) fn of_strangers(&self) -> String {
         if self.strangers.is_empty() {
             return String::new();
         }
@@ -248,7 +189,7 @@ impl Ledger {
     pub(crate) fn measures(&self, job: &Job) -> [Measure; 6] {
         let success = self.end.filter(|(_, has_succeeded)| *has_succeeded);
         let repeated: u64 = self.effects.values().map(|it| it.repeated).sum();
-        let has_prices = job.agents.iter().any(|agent| agent.price.is_some());
+        let has_prices = job.agents.iter().any(Agent::has_price);
         [
             Some(if success.is_some() { 0.0 } else { 1.0 }),
             success.map(|(at, _)| at.since(Time::ZERO + job.start).as_millis_f64()),
@@ -302,6 +243,19 @@ impl Ledger {
                 what,
                 first,
                 "That is allowed, as long as it keeps its deadline and its budget",
+            );
+        }
+        if let Some(Fragment { text, .. }) =
+            self.fragment.as_ref().filter(|_| self.end.is_some_and(|it| it.1))
+        {
+            let (what, first) = (
+                "the job succeeded with a truncated or malformed answer",
+                format!("it printed {}", quote(text)),
+            );
+            evidence.doubt(
+                what,
+                first,
+                "To make that a failure, let `job.result` match the end of the answer",
             );
         }
         if let Some(message) = self.unscripted.as_ref().filter(|_| !job.script.is_empty()) {

@@ -1,12 +1,14 @@
 //! Chooses what a model says. It reads no prompt: it looks the last message up among the user's answers.
 
 use regex_lite::Regex;
-use serde_json::json;
+use serde_json::{Value as Json, json};
+use sim_core::fault::IncidentKind as Kind;
 use sim_core::rng::{Draw, Random as _};
 
+use super::api::{Rejection, not_simulated};
 use super::keys::{Agent, Answer};
-use super::question::Question;
-use super::reply::Said;
+use super::question::{Form, Question};
+use super::said::Said;
 use super::{Mistakes, example};
 use crate::cluster::words::Scalar;
 
@@ -79,55 +81,89 @@ impl Script {
         self.rules.is_empty()
     }
 
+    /// Of the kinds of incident, a lie and a loop change what is said.
     pub(super) fn say(
         &self,
         question: &Question,
         agent: &Agent,
-        lies: bool,
+        incident: Option<Kind>,
         random: &mut Draw,
-    ) -> (Said, Source) {
-        let Some(rule) = self.rules.iter().find(|rule| rule.fits(question)) else {
-            return (unscripted(question, lies), Source::Unscripted);
+    ) -> Result<(Said, Source), Rejection> {
+        let lies = incident == Some(Kind::Lie);
+        let must_call = question.must_call || incident == Some(Kind::Loop);
+        let Some(rule) = self.rules.iter().find(|rule| rule.fits(question, must_call)) else {
+            return Ok((unscripted(question, must_call, lies)?, Source::Unscripted));
         };
         let Answer { answer, wrong, call, arguments, .. } = &rule.written;
 
+        if let Some((tool, form)) =
+            question.tools.iter().find(|(name, _)| Some(name) == call.as_ref())
+        {
+            let arguments = arguments
+                .as_ref()
+                .map_or_else(|| example_of(form), |it| Ok(json!(it).to_string()))?;
+            return Ok((Said::of_call(tool, arguments), Source::Script));
+        }
+
+        let wrong = Vec::from_iter(
+            wrong.iter().map(Scalar::to_string).filter(|text| can_say(question, text)),
+        );
         let errs = lies || agent.competence.is_some_and(|share| !random.chance(share));
-        let text = match (answer, arguments) {
+        let text = match answer {
             _ if errs && !wrong.is_empty() => {
-                wrong[random.below(wrong.len() as u64) as usize].to_string()
+                wrong[random.below(wrong.len() as u64) as usize].clone()
             }
-            (Some(_), _) if lies => WRONG.to_owned(),
-            (Some(text), _) => text.to_string(),
-            (None, Some(arguments)) => json!(arguments).to_string(),
-            (None, None) => {
-                let tool = question.tools.iter().find(|(name, _)| Some(name) == call.as_ref());
-                example::of(&tool.expect("the rule fits").1).to_string()
-            }
+            Some(text) if !lies => text.to_string(),
+            _ => plain_text(question, lies)?,
         };
         let source =
             if errs && !lies && !wrong.is_empty() { Source::Mistake } else { Source::Script };
-        (Said { call: call.clone(), text, is_truncated: false }, source)
+        Ok((Said::of_text(text), source))
     }
 }
 
+/// With a strict schema, a model can say nothing but JSON.
+fn can_say(question: &Question, text: &str) -> bool {
+    question.form.as_ref().is_none_or(|form| !form.is_strict)
+        || serde_json::from_str::<Json>(text).is_ok_and(|it| it.is_object() || it.is_array())
+}
+
 impl Rule {
-    fn fits(&self, question: &Question) -> bool {
+    fn fits(&self, question: &Question, must_call: bool) -> bool {
         let is_offered = |call: &String| question.tools.iter().any(|(name, _)| name == call);
         // A rule for all messages would otherwise call its tool for ever.
-        let is_due = !question.follows_tool || self.when.is_some() || self.question.is_some();
+        let is_due =
+            must_call || !question.follows_tool || self.when.is_some() || self.question.is_some();
+        let Answer { answer, call, .. } = &self.written;
         self.agent.as_ref().is_none_or(|name| *name == question.model)
             && self.question.as_ref().is_none_or(|text| question.last.contains(text))
             && self.when.as_ref().is_none_or(|pattern| pattern.is_match(&question.last))
-            && self.written.call.as_ref().map_or(!question.must_call, |it| is_offered(it) && is_due)
+            && call.as_ref().is_none_or(|it| is_offered(it) && is_due)
+            && answer.as_ref().is_none_or(|text| !must_call && can_say(question, &text.to_string()))
     }
 }
 
 /// Such a model calls the first tool that it is offered, and answers once it has the result.
-fn unscripted(question: &Question, lies: bool) -> Said {
-    let tool = question.tools.first().filter(|_| question.must_call || !question.follows_tool);
-    let text = match tool.map(|(_, schema)| schema).or(question.schema.as_ref()) {
-        Some(schema) => example::of(schema).to_string(),
-        None => if lies { WRONG } else { USUAL }.to_owned(),
-    };
-    Said { call: tool.map(|(name, _)| name.clone()), text, is_truncated: false }
+fn unscripted(question: &Question, must_call: bool, lies: bool) -> Result<Said, Rejection> {
+    match question.tools.first().filter(|_| must_call || !question.follows_tool) {
+        Some((tool, form)) => Ok(Said::of_call(tool, example_of(form)?)),
+        None => plain_text(question, lies).map(Said::of_text),
+    }
+}
+
+fn plain_text(question: &Question, lies: bool) -> Result<String, Rejection> {
+    match &question.form {
+        Some(form) => example_of(form),
+        None => Ok(if lies { WRONG } else { USUAL }.to_owned()),
+    }
+}
+
+fn example_of(form: &Form) -> Result<String, Rejection> {
+    match example::of(&form.schema) {
+        (_, Some(keyword)) if form.is_strict => not_simulated(
+            &format!("a value that meets this `{keyword}` of a strict schema"),
+            "Write one in a [[script]]",
+        ),
+        (value, _) => Ok(value.to_string()),
+    }
 }

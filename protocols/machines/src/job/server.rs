@@ -4,15 +4,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::task::{Context, Poll, Waker};
 
 use serde_json::json;
-use sim_core::digest::Digest;
-use sim_core::fault::{Incident, IncidentKind as Kind};
 use sim_core::machine::Act as Told;
 use sim_core::time::{Duration, Time};
 
+use super::arrival::{Act, Arrival, Plan};
 use super::http::{self, Flaw, LARGEST_REQUEST, Request};
 use super::incidents::REFUSAL;
-use super::ledger::Ledger;
-use super::{JOB, Job, PROVIDER, provider, tools};
+use super::{JOB, PROVIDER, provider, tools};
 use crate::logs::tell;
 use crate::machine::{Machine, Output, Packet};
 use crate::runtime::{Input, Runtime};
@@ -20,82 +18,8 @@ use crate::tcp::{Endpoint, Link};
 
 pub(super) const HTTP_PORT: u16 = 80;
 
-/// One part of a reply.
-pub(super) enum Act {
-    Send(Vec<u8>),
-    /// A line of the story.
-    Tell(String),
-    Close,
-    KillJob,
-    /// The connection stays open until the job gives up.
-    Hang,
-}
-
-/// Each act has its time since the request.
-pub(super) type Plan = Vec<(Duration, Act)>;
-
-/// A request at the moment of its arrival.
-pub(super) struct Arrival<'a> {
-    pub(super) job: &'a Job,
-    pub(super) ledger: &'a mut Ledger,
-    pub(super) host: &'a str,
-    pub(super) port: u16,
-    pub(super) request: &'a Request,
-    /// Its number among those to its host.
-    pub(super) number: u32,
-    pub(super) incident: Option<&'a Incident>,
-    pub(super) seed: u64,
-    pub(super) now: Time,
-    pub(super) wall_clock: Time,
-}
-
-impl Arrival<'_> {
-    pub(super) fn is(&self, kind: Kind) -> bool {
-        self.incident.is_some_and(|it| it.kind == kind)
-    }
-
-    /// How a story names it.
-    pub(super) fn name(&self) -> String {
-        format!("request {}", self.number)
-    }
-
-    /// The plan for an error, with `Retry-After` if there is a time.
-    pub(super) fn refusal(
-        &self,
-        status: u16,
-        why: &str,
-        body: &str,
-        after: Duration,
-        retry_after: Option<Duration>,
-    ) -> Plan {
-        let seconds = retry_after.map(|time| time.as_nanos().div_ceil(1_000_000_000));
-        let headers = Vec::from_iter(seconds.map(|it| ("retry-after", it.to_string())));
-        let wait = seconds.map(|it| format!(", retry after {it} s")).unwrap_or_default();
-        vec![
-            (after, Act::Tell(format!("refuses {} with {status}: {why}{wait}", self.name()))),
-            (after, Act::Send(http::response(status, &headers, body))),
-        ]
-    }
-
-    /// The plan of an incident that withholds the reply to a request which was carried out in this time.
-    pub(super) fn withheld(&self, takes: Duration) -> Option<Plan> {
-        let name = self.name();
-        let (words, last) = match self.incident?.kind {
-            Kind::Hang => return Some(self.hang()),
-            Kind::Kill => (format!("has carried out {name}, and is about to reply"), Act::KillJob),
-            Kind::LostReply => {
-                (format!("closes the connection without a reply to {name}"), Act::Close)
-            }
-            _ => return None,
-        };
-        Some(vec![(takes, Act::Tell(words)), (takes, last), (takes, Act::Hang)])
-    }
-
-    pub(super) fn hang(&self) -> Plan {
-        let words = format!("will never reply to {}", self.name());
-        vec![(Duration::ZERO, Act::Tell(words)), (Duration::ZERO, Act::Hang)]
-    }
-}
+/// A connection is closed after so long without a request, as by default at the load balancers of AWS.
+const LONGEST_IDLE: Duration = Duration::from_secs(60);
 
 #[derive(Default)]
 struct Peer {
@@ -104,6 +28,10 @@ struct Peer {
     /// What is left of the reply to the request with this number.
     plan: VecDeque<(Time, Act)>,
     number: u32,
+    /// When something last happened on it.
+    used: Time,
+    /// Whether it has been told to send the body of its request.
+    may_continue: bool,
 }
 
 pub(crate) struct Server {
@@ -134,7 +62,10 @@ impl Server {
             let read = self.machine.lock().tcp.connection(link).poll_take(usize::MAX, false, cx);
             match read {
                 Poll::Pending => break,
-                Poll::Ready(Ok(bytes)) if !bytes.is_empty() => peer.received.extend(bytes),
+                Poll::Ready(Ok(bytes)) if !bytes.is_empty() => {
+                    peer.received.extend(bytes);
+                    peer.used = now;
+                }
                 Poll::Ready(_) => {
                     if peer.plan.iter().any(|(_, act)| !matches!(act, Act::Close)) {
                         tell(|| {
@@ -163,7 +94,18 @@ impl Server {
             }
 
             let is_due = |(at, act): &mut (Time, Act)| *at <= now && !matches!(act, Act::Hang);
-            match peer.plan.pop_front_if(is_due) {
+            let act = peer.plan.pop_front_if(is_due);
+            if act.is_some() {
+                peer.used = now;
+            } else if peer.plan.is_empty() && now >= peer.used + LONGEST_IDLE {
+                tell(|| {
+                    Told::Other(format!(
+                        "closes a connection that has been idle for {LONGEST_IDLE}"
+                    ))
+                });
+                return false;
+            }
+            match act {
                 Some((_, Act::Send(bytes))) => peer.unsent = bytes,
                 Some((_, Act::Tell(line))) => tell(|| Told::Other(line)),
                 Some((_, Act::KillJob)) => {
@@ -178,9 +120,14 @@ impl Server {
     /// It is empty while the request is incomplete.
     fn next_plan(&self, port: u16, peer: &mut Peer, now: Time) -> Plan {
         let why = match http::parse(&peer.received) {
+            Ok(None) if !peer.may_continue && http::awaits_continue(&peer.received) => {
+                peer.may_continue = true;
+                return vec![(Duration::ZERO, Act::Send(http::CONTINUE.to_vec()))];
+            }
             Ok(None) => return Vec::new(),
             Ok(Some((request, length))) => {
                 peer.received.drain(..length);
+                peer.may_continue = false;
                 return self.plan(&request, port, peer, now);
             }
             Err(Flaw::TooLarge) => format!("a request of more than {} MiB", LARGEST_REQUEST >> 20),
@@ -198,32 +145,36 @@ impl Server {
         let (seed, ledger) = (run.seed, &mut run.job);
 
         let number = ledger.count_request(host);
-        let contents = Digest::of(&(&request.method, &request.target, &request.body));
-        let incident = ledger.begun.hit(job, host, number, contents, now);
-        ledger.note_incident(incident);
-        peer.number = number;
-
-        let arrival =
-            Arrival { job, ledger, host, port, request, number, incident, seed, now, wall_clock };
+        let is_on_used_connection = std::mem::replace(&mut peer.number, number) > 0;
+        let arrival = Arrival {
+            job,
+            ledger,
+            host,
+            port,
+            request,
+            number,
+            is_on_used_connection,
+            seed,
+            now,
+            wall_clock,
+            api: None,
+            incident: None,
+        };
         let plan = if host == PROVIDER { provider::plan(arrival) } else { tools::plan(arrival) };
-        let notes = run.job.take_notes();
+        let (lines, notes) = (std::mem::take(&mut run.job.lines), run.job.take_notes());
         drop(run);
+
+        // A story ends with a violation, so the request that causes one is told before that.
+        for line in lines {
+            tell(|| Told::Other(line));
+        }
+        self.machine.lock().outputs.extend(notes.into_iter().map(Output::Note));
 
         let mut plan = plan.unwrap_or_else(|reason| {
             let body = json!({ "error": { "message": reason } }).to_string();
             self.machine.fail(reason);
             vec![(REFUSAL, Act::Send(http::response(404, &[], &body)))]
         });
-        // A story ends with a violation, so the request that causes one is told before that.
-        let at_once =
-            plan.iter().take_while(|(after, act)| after.is_zero() && matches!(act, Act::Tell(_)));
-        for (_, act) in plan.drain(..at_once.count()) {
-            if let Act::Tell(line) = act {
-                tell(|| Told::Other(line));
-            }
-        }
-        self.machine.lock().outputs.extend(notes.into_iter().map(Output::Note));
-
         let end = plan.last().map(|(after, _)| *after).unwrap_or_default();
         plan.extend(request.is_last.then_some((end, Act::Close)));
         plan
@@ -240,7 +191,7 @@ impl Runtime for Server {
             while let Poll::Ready(link) =
                 self.machine.lock().tcp.poll_accept(Endpoint::any(*port), cx)
             {
-                self.peers.insert(link, Peer::default());
+                self.peers.insert(link, Peer { used: now, ..Peer::default() });
             }
         }
 
@@ -256,8 +207,11 @@ impl Runtime for Server {
 
         // A peer with unsent bytes goes on when its window opens, which is an event of its own.
         let ready = self.peers.values().filter(|peer| peer.unsent.is_empty());
-        let next =
-            ready.filter_map(|peer| peer.plan.front()).filter(|(_, act)| !matches!(act, Act::Hang));
-        next.map(|(at, _)| std::time::Duration::from_nanos(at.since(now).as_nanos())).min()
+        let next = ready.filter_map(|peer| match peer.plan.front() {
+            Some((_, Act::Hang)) => None,
+            Some((at, _)) => Some(*at),
+            None => Some(peer.used + LONGEST_IDLE),
+        });
+        next.map(|at| std::time::Duration::from_nanos(at.since(now).as_nanos())).min()
     }
 }

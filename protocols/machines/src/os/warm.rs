@@ -33,6 +33,9 @@ const FEWEST_CALLS: u64 = 200;
 /// Each copy is a real process, so a thread keeps only so many.
 const MOST_KEPT: usize = 64;
 
+/// The same with a job. It has ever new starts, and each can take hundreds of megabytes.
+const MOST_KEPT_OF_A_JOB: usize = 6;
+
 /// With the digest of all that it depends on, and the latest first. `None` stands for a program that is not copied.
 type Starts = Vec<(u64, Option<Start>)>;
 
@@ -69,7 +72,7 @@ pub(super) fn boot(
             None => traced::execute(machine, program, false),
         };
         all.insert(0, (key, start));
-        all.truncate(MOST_KEPT);
+        all.truncate(if system.job().is_some() { MOST_KEPT_OF_A_JOB } else { MOST_KEPT });
         Ok(Box::new(executed?) as Box<dyn Runtime>)
     })
 }
@@ -80,7 +83,7 @@ fn warm_up(of_run: &Machine, program: &Program, variant: u64) -> io::Result<Opti
     let (system, id) = (Arc::new(cluster.system()), of_run.lock().id);
     let uptime = of_run.lock().uptime_at_start;
     let is_job = system.job().is_some() && id == JOB;
-    let seed = if is_job { Digest::of(&"start") } else { Digest::of(&(id, variant)) };
+    let seed = Digest::of(&(id, variant));
 
     system.enter(|| {
         let machine = Machine::new(Config::of_programs(), id, seed);

@@ -2,17 +2,14 @@
 
 use sim_core::machine::Act;
 use sim_core::protocol::Context;
-use sim_core::time::{Duration, Time};
+use sim_core::time::Time;
 
 use super::{Hosted, Timer};
 use crate::duties::Duty;
-use crate::job::{JOB, Job};
+use crate::job::{JOB, Job, RESTART};
 use crate::supervisor::{Cause, Injected};
 use crate::system::System;
 use crate::udp::Datagram;
-
-/// The time until a job that an incident has killed starts again.
-const RESTART: Duration = Duration::from_secs(1);
 
 const DNS_PORT: u16 = 53;
 const DNS_HEADER: usize = 12;
@@ -65,12 +62,14 @@ impl Hosted {
             let has_lost_peer =
                 [Injected::Reset, Injected::LostPeer].iter().any(|it| run.injected.contains(it));
             let error = (cause != Cause::Success).then_some(text.as_str());
+            let printed = Vec::from_iter(own.map(|(_, line)| line.text.as_str()));
             run.job.finish(
                 job,
                 ctx.elapsed(),
                 error,
-                own.map(|(_, line)| line.text.as_str()),
+                &printed,
                 has_lost_peer,
+                system.rehearsal.get(),
             );
         }
         run.job.take_notes().into_iter().for_each(|note| ctx.indicate(note));

@@ -13,8 +13,8 @@ use crate::Program;
 use crate::cluster::commands::{CANNOT_TELL, CommandEnd};
 use crate::cluster::driver::Driver;
 use crate::duties::Duty;
-use crate::job::JOB;
 use crate::job::server::Server;
+use crate::job::{JOB, first_with_same_start};
 use crate::machine::Machine;
 use crate::operations::calm_interval;
 use crate::problem::Note;
@@ -69,7 +69,7 @@ impl Hosted {
         let system = self.machine.system();
         if let Some(job) = system.job() {
             return (ctx.me() == JOB && job.keys.snapshot && system.run().job.starts == 1)
-                .then_some(0);
+                .then(|| first_with_same_start(ctx.seed()));
         }
 
         let is_first = ctx.elapsed() == Time::ZERO

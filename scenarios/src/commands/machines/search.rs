@@ -5,7 +5,6 @@ use std::io::Write as _;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use sim_core::fault::IncidentKind;
 use sim_core::machine::Programs;
 use sim_core::progress::Probe;
 use sim_core::time::Duration;
@@ -160,7 +159,7 @@ fn task(
 
     let named = search.faults;
     let all = match has_job {
-        true => IncidentKind::ALL.map(|(_, name)| name).to_vec(),
+        true => Vec::from_iter(Policy::names_of_job()),
         false => Vec::from_iter(Policy::of(point.entry).names()),
     };
     let mut kinds = Vec::new();

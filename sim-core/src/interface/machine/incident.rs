@@ -6,6 +6,7 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::interface::protocol_event::ProtocolEventKind;
 use crate::values::time::Duration;
 
 /// A fault that hits one request of a job.
@@ -15,7 +16,7 @@ use crate::values::time::Duration;
 pub struct Incident {
     /// What happens.
     pub kind: IncidentKind,
-    /// Host of the tool that the request goes to; by default it goes to the provider.
+    /// Host of the tool that the request goes to, or the name of one provider; by default it goes to any provider.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub at: Option<String>,
     /// Number of the request among those to that host, from 1.
@@ -23,10 +24,26 @@ pub struct Incident {
     /// Number of attempts that it hits: that request, and its next repetitions; by default 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub times: Option<u32>,
-    /// Length of an `outage`, by default for ever; or the delay of `slow`, by default one minute.
+    /// Length of an `outage`, by default for ever; the delay of `slow`, by default one minute; or the wait of `rate-limit`.
     #[serde(rename = "for")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lasts: Option<Duration>,
+}
+
+/// What a search can do to a job.
+#[doc(hidden)]
+pub enum JobFault {
+    /// It hits a request.
+    Incident(Incident),
+    /// A kill or a power failure, which comes between two requests.
+    Crash {
+        /// Which of the two.
+        is_kill: bool,
+        /// It follows the event of this kind with this number, from 1.
+        after: (ProtocolEventKind, u32),
+        /// The time until the job starts again.
+        down: Duration,
+    },
 }
 
 /// What happens to a request.
@@ -60,11 +77,31 @@ pub enum IncidentKind {
     Slow,
     /// The model gives a wrong answer.
     Lie,
+    /// A tool acts, and a gateway answers with 504.
+    LateError,
+    /// A tool acts, and answers with 409 that a request with that key still runs.
+    Conflict,
+    /// The host closes an idle connection just as the request is sent on it.
+    Closed,
+    /// A stream has an error in the middle of the answer.
+    StreamError,
+    /// A stream ends in the middle of the answer, without an error.
+    EarlyEnd,
+    /// The model refuses to answer.
+    Refusal,
+    /// From now on, the model answers each result of a tool with another call.
+    Loop,
+    /// From now on, the model makes each call twice in one answer.
+    ParallelCalls,
+    /// From now on, the model says something before each call.
+    Preamble,
+    /// From now on, each answer begins with thinking, unless the request rules that out.
+    Thinking,
 }
 
 impl IncidentKind {
     /// All kinds with their names, in the order in which a search tries them.
-    pub const ALL: [(Self, &'static str); 12] = [
+    pub const ALL: [(Self, &'static str); 22] = [
         (Self::Overload, "overload"),
         (Self::Outage, "outage"),
         (Self::Hang, "hang"),
@@ -76,6 +113,16 @@ impl IncidentKind {
         (Self::Truncated, "truncated"),
         (Self::Malformed, "malformed"),
         (Self::Slow, "slow"),
+        (Self::LateError, "late-error"),
+        (Self::Conflict, "conflict"),
+        (Self::Closed, "closed"),
+        (Self::StreamError, "stream-error"),
+        (Self::EarlyEnd, "early-end"),
+        (Self::Refusal, "refusal"),
+        (Self::Preamble, "preamble"),
+        (Self::ParallelCalls, "parallel-calls"),
+        (Self::Thinking, "thinking"),
+        (Self::Loop, "loop"),
         (Self::Lie, "lie"),
     ];
 
