@@ -113,7 +113,7 @@ fn each_check_of_a_job_fails_a_bad_one() {
         ("stubborn", "deadline = \"3m\"", "has not ended within 180s"),
         ("stubborn", "most_calls = 9", "call number 10"),
         ("many", priced, "calls cost 0.4"),
-        ("swallows", TOOL, "reports success after 0 of 2 effects"),
+        ("swallows", TOOL, "that it has without incidents"),
         ("swallows", &format!("{TOOL}most_effects = 2"), "after 1 of 2 effects"),
         (
             "pretends",
